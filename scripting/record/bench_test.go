@@ -30,7 +30,7 @@ func benchmark(b *testing.B, onCall func(*scripting.Inputs, scripting.Decision))
 		b.Fatal(err)
 	}
 	b.Cleanup(s.Close)
-	r := &named{testRequest: testRequest{method: "GET", path: "/one/some/page"}, id: []byte("0123456789abcdef")}
+	r := &named{method: "GET", path: "/one/some/page", id: []byte("0123456789abcdef")}
 	b.ReportAllocs()
 	for b.Loop() {
 		s.Route(r)

@@ -22,7 +22,7 @@ func seen() []TappedRequest {
 }
 
 func TestRecordedRequestsAreSelectedByEachParameter(t *testing.T) {
-	running := Client{Address: serveAPI(t, &far{lab: lab{recorded: seen}}), Token: token}
+	running := Client{Address: serveAPI(t, &far{recorded: seen}), Token: token}
 	for query, want := range map[string]string{
 		"": "abc", "cluster=orders": "ab", "method=POST": "ab", "path=/charge*": "abc", "path=/charge/*": "c", "path=/charge": "b",
 		"status=503": "b", "status=2xx": "ac", "id=c": "c", "since=5s": "bc", "cluster=orders&path=/charge*&since=5s": "b",
@@ -46,7 +46,7 @@ func TestRecordedRequestsAreSelectedByEachParameter(t *testing.T) {
 
 func TestAnAssertionReturnsWhenItsRequestsHaveArrived(t *testing.T) {
 	var looks atomic.Int64
-	running := Client{Address: serveAPI(t, &far{lab: lab{recorded: func() []TappedRequest { return seen()[:min(looks.Add(1), 3)] }}}), Token: token}
+	running := Client{Address: serveAPI(t, &far{recorded: func() []TappedRequest { return seen()[:min(looks.Add(1), 3)] }}), Token: token}
 	s, err := running.Requests(t.Context(), url.Values{"count": {"3"}, "timeout": {"1m"}})
 	if err != nil || s.Error != "" || len(s.Requests) != 3 {
 		t.Errorf("%+v, %v", s, err)
@@ -54,7 +54,7 @@ func TestAnAssertionReturnsWhenItsRequestsHaveArrived(t *testing.T) {
 }
 
 func TestAFailedAssertionListsWhatWasSeen(t *testing.T) {
-	address := serveAPI(t, &far{lab: lab{recorded: seen}})
+	address := serveAPI(t, &far{recorded: seen})
 	running := Client{Address: address, Token: token}
 	for query, want := range map[string]struct {
 		words            string

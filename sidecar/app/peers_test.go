@@ -107,7 +107,7 @@ func TestASidecarThatReachesABackendUsesItWhateverPeersClaim(t *testing.T) {
 	one := newBackends(t, "one-a", "one-b")
 	s := start(t, fmt.Sprintf("clusters:\n  one:\n    backends: %s\n    %s\n", list(one...), seldom)+gossiping())
 	s.awaitReady()
-	subject := health.Subject{Endpoint: health.Endpoint{Addr: netip.MustParseAddrPort(one[0].addr)}, Kind: health.ByTCP}
+	subject := health.Subject{Addr: netip.MustParseAddrPort(one[0].addr), Kind: health.ByTCP}
 	if err := poison(t, s).Publish(subject.Key(), gossip.Down); err != nil {
 		t.Fatal(err)
 	}
@@ -163,7 +163,7 @@ func TestAPeerThatClaimsEverythingIsDownRemovesNoBackend(t *testing.T) {
 		<-ticker.C
 		for _, b := range append(one, two...) {
 			for _, kind := range []health.ClaimKind{health.ByTCP, health.ByHTTP, health.ByTraffic, health.ByOwner} {
-				subject := health.Subject{Endpoint: health.Endpoint{Addr: netip.MustParseAddrPort(b.addr)}, Kind: kind}
+				subject := health.Subject{Addr: netip.MustParseAddrPort(b.addr), Kind: kind}
 				state := gossip.Down
 				if kind == health.ByOwner {
 					state = gossip.Draining

@@ -29,13 +29,12 @@ stock    0/0    -         -              -      missing: it is in service.calls,
 
 func TestHopsArePrintedAsATreeWithPeerTextEscaped(t *testing.T) {
 	var out strings.Builder
-	err := printWithTrail(&out, &admin.Explanation{Trail: admin.Trail{
+	err := printWithTrail(&out, &admin.Explanation{
 		Hops: []admin.Hop{
 			{Service: "shop", Replica: "s", Cluster: "app", Waiting: true, Took: 1500, Gap: "a\nb"},
 			{Depth: 1, Service: "shop", Replica: "s", Cluster: "orders", Rule: "\x1b[0m", Status: 502, End: "backend/connect", Error: "connection_refused", Retries: 1, Took: 2.04, Deepest: true},
 		},
-		HopsOmitted: 3, Unanswered: []admin.UnansweredPeer{{Service: "orders", Replica: "o\a", Address: "10.0.0.2:6192", Reason: "late"}},
-	}})
+		HopsOmitted: 3, Unanswered: []admin.UnansweredPeer{{Service: "orders", Replica: "o\a", Address: "10.0.0.2:6192", Reason: "late"}}})
 	const want = `SERVICE  REPLICA  TO      RULE     TOOK       STATUS
 shop     s        app     -        1500.0 ms  waiting
   shop   s        orders  \x1b[0m  2.0 ms     502, connection_refused, 2 attempts  <- deepest failure

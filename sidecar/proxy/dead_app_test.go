@@ -59,7 +59,7 @@ func TestConnectionsThatNeedNoErrorOutlastADeadApp(t *testing.T) {
 				t.Error("the connection closes")
 			}
 		}
-		sc.reroute(decided{Decision: proxy.Decision{Cluster: sc.cluster, Fault: &proxy.Fault{Status: http.StatusServiceUnavailable, Type: "destination_unavailable"}}})
+		sc.reroute(decided{Cluster: sc.cluster, Fault: &proxy.Fault{Status: http.StatusServiceUnavailable, Type: "destination_unavailable"}})
 		if a := idle.send(getRoot).response(); a.StatusCode != http.StatusServiceUnavailable || a.Close {
 			t.Errorf("the router's own error is %s, and the connection closes: %v", a.Status, a.Close)
 		}
@@ -93,7 +93,7 @@ func TestAClientThatLeavesAfterItsErrorCausesNoWarningOfLostData(t *testing.T) {
 		log, option := logged()
 		sc := newSidecar(t, option)
 		// The write of this error ends only when the client has read a part of it.
-		sc.reroute(decided{Decision: proxy.Decision{Cluster: sc.cluster, ResponseHeaders: []proxy.HeaderEdit{{Name: "X-Long", Values: []string{beyondWindow}}}}})
+		sc.reroute(decided{Cluster: sc.cluster, ResponseHeaders: []proxy.HeaderEdit{{Name: "X-Long", Values: []string{beyondWindow}}}})
 		c := dialRaw(t, sc.addr).send(postHello)
 		synctest.Wait()
 		c.fin()

@@ -65,7 +65,7 @@ func TestASpacedRequestGetsALastAttemptBeforeItsOwnTimeout(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		app := newCrashing(t, (*far).close)
 		sc := newSidecar(t, to(app.upstream), holds(20*time.Second))
-		sc.reroute(decided{Decision: proxy.Decision{Cluster: sc.cluster, Timeout: 5 * time.Second}})
+		sc.reroute(decided{Cluster: sc.cluster, Timeout: 5 * time.Second})
 		expectFault(t, sc.ask(t, getRoot), http.StatusBadGateway, "http_response_incomplete")
 		app.expectAttempts(0, 0, 2, 4)
 	})

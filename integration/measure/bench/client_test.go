@@ -71,7 +71,7 @@ func TestClientSpreadsRequestsOverItsPoolAndReopensIt(t *testing.T) {
 		io.WriteString(w, "one")
 	}))
 	defer server.Close()
-	b := &bench{scenario: scenario{pool: pool}, backend: &backend{bodyBytes: len("one")}}
+	b := &bench{pool: pool, backend: &backend{bodyBytes: len("one")}}
 	c := b.newClient(server.URL, false)
 	defer c.close()
 	if err := inTurns(2*pool, func(int) error { return c.ask(t.Context()) }); err != nil {

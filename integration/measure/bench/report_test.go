@@ -10,9 +10,9 @@ import (
 
 func TestTableHasMediansAndRatiosWithinRounds(t *testing.T) {
 	entries := []entry{
-		{contender: contender{name: "outrider", title: "Outrider"}},
-		{contender: contender{name: "nginx", title: "nginx"}},
-		{contender: contender{name: "haproxy", title: "HAProxy"}},
+		{name: "outrider", title: "Outrider"},
+		{name: "nginx", title: "nginx"},
+		{name: "haproxy", title: "HAProxy"},
 	}
 	rounds := func(cpus ...float64) []measurement {
 		var all []measurement
@@ -38,7 +38,7 @@ func TestTableHasMediansAndRatiosWithinRounds(t *testing.T) {
 }
 
 func TestTableComparesOnlyWithThoseMeasured(t *testing.T) {
-	entries := []entry{{contender: contender{name: "reverseproxy", title: "net/http ReverseProxy"}}}
+	entries := []entry{{name: "reverseproxy", title: "net/http ReverseProxy"}}
 	got := table(loadView(), entries, results{{{cpu: 50, rate: 1}}})
 	if strings.Contains(got, "nginx") || strings.Contains(got, "HAProxy") {
 		t.Errorf("it compares with contenders that did not run:\n%s", got)
@@ -47,11 +47,11 @@ func TestTableComparesOnlyWithThoseMeasured(t *testing.T) {
 
 func TestReportSaysWhereAndHowItWasMeasured(t *testing.T) {
 	b := &bench{
-		options:  options{rounds: 3, duration: 4 * time.Second},
+		rounds: 3, duration: 4 * time.Second,
 		scenario: named(t, "c32"),
 		machine:  machine{cpu: "Some CPU", cores: []int{0, 1}, kernel: "6.1.0"},
 		layout:   divide([]int{0, 1}, 1), wrkVersion: "wrk 4.1.0",
-		entries: []entry{{contender: contender{name: "nginx", title: "nginx", program: program{name: "nginx"}}, version: "nginx/1.22.1"}},
+		entries: []entry{{name: "nginx", title: "nginx", program: program{name: "nginx"}, version: "nginx/1.22.1"}},
 	}
 	page := b.report([]finding{{stage: b, all: results{{{cpu: 20, rate: 1}}}}})
 	for _, part := range []string{

@@ -26,7 +26,7 @@ type call struct {
 
 // sendCall sends a GET, or a POST if there is a body. The response has to have the body's checksum.
 func sendCall(url string, body []byte) call {
-	c := call{answer: answer{sent: time.Now(), url: url}, post: body != nil}
+	c := call{sent: time.Now(), url: url, post: body != nil}
 	client := &http.Client{Timeout: requestTimeout, Transport: &http.Transport{DisableKeepAlives: true}} // so it repeats nothing
 	var response *http.Response
 	if c.post {

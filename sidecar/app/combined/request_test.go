@@ -42,12 +42,12 @@ type expectation struct {
 func newRequest(s *setup, name string) *request {
 	return &request{
 		name: name, setup: s,
-		clientPlan:  clientPlan{method: http.MethodPost, header: http.Header{"Authorization": {validToken}}, format: fileFormat, times: 1},
-		scriptPlan:  scriptPlan{cluster: s.usualCluster(), input: "undefined"},
-		backend:     backendPlan{status: http.StatusOK},
-		upload:      message{body: fileFormat.body(name, 100)},
-		download:    message{body: filler("response to "+name, 100)},
-		expectation: expectation{status: http.StatusOK, disturbed: s.disturbed, inputValue: noInput, backendPath: "/" + name},
+		method: http.MethodPost, header: http.Header{"Authorization": {validToken}}, format: fileFormat, times: 1,
+		cluster: s.usualCluster(), input: "undefined",
+		backend:  backendPlan{status: http.StatusOK},
+		upload:   message{body: fileFormat.body(name, 100)},
+		download: message{body: filler("response to "+name, 100)},
+		status:   http.StatusOK, disturbed: s.disturbed, inputValue: noInput, backendPath: "/" + name,
 	}
 }
 

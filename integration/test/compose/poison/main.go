@@ -96,7 +96,7 @@ func lies(mesh *gossip.Mesh, victims []netip.AddrPort, i int) error {
 	for _, v := range victims {
 		for _, kind := range []health.ClaimKind{health.ByTCP, health.ByTLS, health.ByHTTP, health.ByTraffic, health.ByOwner} {
 			state := []gossip.State{gossip.Down, gossip.Draining, gossip.Down, gossip.Up}[i%4]
-			s := health.Subject{Endpoint: health.Endpoint{Addr: v}, Kind: kind}
+			s := health.Subject{Addr: v, Kind: kind}
 			if err := mesh.Publish(s.Key(), state); err != nil {
 				return err
 			}

@@ -63,8 +63,10 @@ type parser struct {
 }
 
 func parse(source string, flags Flags) (*parsed, error) {
-	p := parser{Flags: flags, rest: charactersOf(source, flags.Unicode), ranges: maxRanges + 4*len(source)}
-	p.names = []string{""}
+	p := parser{
+		Flags: flags, rest: charactersOf(source, flags.Unicode), ranges: maxRanges + 4*len(source),
+		names: []string{""},
+	}
 	p.groups, p.hasNames = countGroups(source)
 	if p.root = p.disjunction(); len(p.rest) > 0 {
 		p.fail("a ) closes no group")

@@ -26,7 +26,7 @@ type Sidecar struct {
 
 // Explain returns the decision that the sidecar would make now.
 func (s Sidecar) Explain(q admin.ExplainRequest) (*admin.Explanation, error) {
-	e := &explanation{config: s.Config, Explanation: admin.Explanation{Asked: "the running sidecar " + s.Config.Name}}
+	e := &explanation{config: s.Config, Asked: "the running sidecar " + s.Config.Name}
 	e.clusters = func() (*upstream.Set, error) { return s.Clusters.Current(), nil }
 	sketch := cases.RequestSpec{Line: q.Method + " " + q.URL, IP: q.IP, Listener: q.Listener, Peer: q.Peer, Body: q.Body}
 	for _, h := range q.Headers {

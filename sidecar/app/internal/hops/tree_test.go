@@ -17,7 +17,7 @@ const ms = time.Millisecond
 // replica returns a sidecar, whose address is its name, an hour after its start.
 func replica(name string, requests ...Request) *witness {
 	service, _, _ := strings.Cut(name, "-")
-	return &witness{Sidecar: Sidecar{Service: service, Name: name, Address: name}, Report: Report{Now: time.Hour, Requests: requests}}
+	return &witness{Service: service, Name: name, Address: name, Now: time.Hour, Requests: requests}
 }
 
 // arrival returns a request to the app. It begins some milliseconds into the last minute.

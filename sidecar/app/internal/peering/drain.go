@@ -82,7 +82,7 @@ func (p *Peers) appSubjects() []health.Subject {
 	var all []health.Subject
 	for _, at := range p.appAddresses() {
 		if health.Shareable(at.Addr(), p.config.ShareLoopback) {
-			all = append(all, health.Subject{Endpoint: health.Endpoint{Addr: at, Scope: p.config.Scope}, Kind: health.ByOwner})
+			all = append(all, health.Subject{Addr: at, Scope: p.config.Scope, Kind: health.ByOwner})
 		}
 	}
 	return all

@@ -42,7 +42,7 @@ func parseKeys(text []byte) (*keySet, error) {
 	if err := json.Unmarshal(text, &document); err != nil {
 		return nil, fmt.Errorf("not a JSON Web Key Set: %w", err)
 	}
-	set := &keySet{KeyState: KeyState{Fetched: time.Now()}}
+	set := &keySet{Fetched: time.Now()}
 	for _, one := range document.Keys {
 		set.add(one)
 	}

@@ -18,7 +18,7 @@ func TestAClientsFaultyFrameIsRefusedHoweverFarTheResponseIs(t *testing.T) {
 			s := unconnected()
 			s.reader.window = connectionWindow
 			if progress != "sent and its stream released" {
-				st := &Stream{streamState: streamState{session: s, id: 1, received: true, sent: progress == "sent"}}
+				st := &Stream{session: s, id: 1, received: true, sent: progress == "sent"}
 				st.Init(nil)
 				s.open = append(s.open, st)
 			}

@@ -12,7 +12,7 @@ func TestNewestAndLongestWaitingStreamTakeTurnsEvenIfAnotherAlwaysRunsFirst(t *t
 		s.budget.SetLimit(limit, time.Second)
 		s.window, s.flushing = maxWindow, true
 		for id := uint32(1); id <= 9; id += 2 {
-			st := &Stream{streamState: streamState{session: s, id: id, window: maxWindow}}
+			st := &Stream{session: s, id: id, window: maxWindow}
 			st.Init(nil)
 			s.open = append(s.open, st)
 		}
@@ -41,7 +41,7 @@ func TestNewestAndLongestWaitingStreamTakeTurnsEvenIfAnotherAlwaysRunsFirst(t *t
 func TestOneShortMessageOfAStreamPassesTheDownloadsInEachWrite(t *testing.T) {
 	s := unconnected()
 	s.window, s.flushing = maxWindow, true
-	video, events := &Stream{streamState: streamState{session: s, id: 1, window: maxWindow}}, &Stream{streamState: streamState{session: s, id: 3, window: maxWindow}}
+	video, events := &Stream{session: s, id: 1, window: maxWindow}, &Stream{session: s, id: 3, window: maxWindow}
 	send := func(st *Stream, size int) bool {
 		st.writer.data = size
 		return st.sendData(make([]byte, size)) == size
@@ -56,7 +56,7 @@ func TestOneShortMessageOfAStreamPassesTheDownloadsInEachWrite(t *testing.T) {
 			t.Errorf("write %d has taken a long message: %t, a short one: %t, another: %t", write, long, first, second)
 		}
 	}
-	if send(&Stream{streamState: streamState{session: s, id: 5, window: maxWindow}}, 1) {
+	if send(&Stream{session: s, id: 5, window: maxWindow}, 1) {
 		t.Error("a new response has passed")
 	}
 }

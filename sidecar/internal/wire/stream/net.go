@@ -63,7 +63,7 @@ func past() time.Time { return time.Unix(1, 0) }
 
 // AdoptNet adds nc to the loop's connections.
 func (l *Loop) AdoptNet(nc net.Conn) *Conn {
-	t := &netConn{Conn: Conn{loop: l}, net: nc, raw: innermost(nc)}
+	t := &netConn{loop: l, net: nc, raw: innermost(nc)}
 	t.transport = t
 	l.add(&t.Conn)
 	return &t.Conn

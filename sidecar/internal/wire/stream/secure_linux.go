@@ -173,7 +173,7 @@ func (t *netConn) moveToPoller(over *tls.Conn) *Conn {
 		return &t.Conn
 	}
 	p := t.loop.poller
-	moved := &polled{signals: signals{Conn: Conn{loop: t.loop}}, fd: fd, generation: p.generation.Add(1), peer: t.remote(), secure: &secure{tls: over}}
+	moved := &polled{loop: t.loop, fd: fd, generation: p.generation.Add(1), peer: t.remote(), secure: &secure{tls: over}}
 	moved.transport = moved
 	if p.register(moved) != nil {
 		closeFD(fd)
