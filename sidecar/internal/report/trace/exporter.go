@@ -36,19 +36,21 @@ func newExporter(ctx context.Context, p protocol, endpoint string, env func(stri
 }
 
 // overridingURL returns the collector's URL if the SDK would take a wrong one from the variables, and otherwise "".
-// The SDK misreads host:port, and lets OTEL_EXPORTER_OTLP_INSECURE turn off the TLS of an https:// URL.
+// The SDK misreads host:port, and does not let OTEL_EXPORTER_OTLP_INSECURE turn TLS on for an http:// URL.
 func overridingURL(endpoint string, env func(string) string) string {
 	const tracesPath = "/v1/traces" // gRPC ignores it
+	_, insecure := insecureFrom(env)
 	if !strings.Contains(endpoint, "://") {
-		if _, insecure := insecureFrom(env); insecure == "false" {
+		if insecure == "false" {
 			return "https://" + endpoint + tracesPath
 		}
 		return "http://" + endpoint + tracesPath
 	}
 	u, err := url.Parse(strings.TrimSpace(endpoint))
-	if err != nil || u.Scheme != "https" {
+	if err != nil || u.Scheme != "http" || insecure == "" || insecure == "true" {
 		return ""
 	}
+	u.Scheme = "https"
 	if env("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT") == "" {
 		u = u.JoinPath(tracesPath)
 	}

@@ -1,9 +1,7 @@
 package trace
 
 import (
-	"errors"
 	"fmt"
-	"net/url"
 	"strings"
 
 	"github.com/go-logr/logr"
@@ -31,14 +29,8 @@ func (s sink) Info(_ int, message string, values ...any) {
 }
 
 func (s sink) Error(err error, message string, values ...any) {
-	if strings.Contains(message, "header") {
-		values = nil // credentials
-	}
-	if invalid, ok := errors.AsType[*url.Error](err); ok {
-		if !strings.Contains(invalid.URL, "/") {
-			return // newExporter handles host:port
-		}
-		err, values = fmt.Errorf("%q is not a valid URL", withoutCredentials(invalid.URL)), nil
+	if message == "parse url" {
+		return // endpointFrom has checked the endpoint that applies, which may be host:port
 	}
 	s(fmt.Errorf("%s: %w%s", message, err, describe(values)))
 }

@@ -53,7 +53,7 @@ func TestProblemsOfTheSDKAreReported(t *testing.T) {
 		t.Fatal(err)
 	}
 	tracer.Close()
-	if text := strings.Join(reported, "\n"); !strings.Contains(text, "input: 5s") || !strings.Contains(text, "unsupported sampler") || !strings.Contains(text, "no-value") || strings.Contains(text, "secret") {
+	if text := strings.Join(reported, "\n"); !strings.Contains(text, "OTEL_EXPORTER_OTLP_TIMEOUT") || !strings.Contains(text, "unsupported sampler") || !strings.Contains(text, "OTEL_RESOURCE_ATTRIBUTES") || strings.Contains(text, "secret") {
 		t.Errorf("reported %q", text)
 	}
 }

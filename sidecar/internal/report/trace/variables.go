@@ -58,7 +58,7 @@ func CheckScheme(env func(string) string) error {
 }
 
 // checkScheme returns an error if a variable contradicts the scheme of the endpoint. The export has TLS if either
-// asks for it. The SDK takes every value but true for false.
+// asks for it. Every value but true counts as false, as in the SDK.
 func checkScheme(endpoint string, env func(string) string) error {
 	name, insecure := insecureFrom(env)
 	switch endpoint = strings.ToLower(endpoint); {
