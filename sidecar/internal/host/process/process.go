@@ -33,16 +33,14 @@ func (s State) String() string {
 	return [...]string{"asleep", "starting", "running", "stopping", "failed", "ended"}[s]
 }
 
-// Scope says which processes get the stop signal at once. The others get it if they outlive the command.
+// Scope says which processes get the stop signal at once. The others get it if they outlive those.
 type Scope uint8
 
 // The scopes of the stop signal.
 const (
-	// Auto is the first process below any wrappers that would only pass the signal on. If that is a
-	// shell, which passes nothing on, it is All.
-	Auto  Scope = iota
-	All         // the command and its descendants
-	First       // the command
+	Auto  Scope = iota // the command; if that is a wrapper such as a shell, the programs that it runs
+	All                // the command and its descendants
+	First              // the command
 )
 
 // Options configures a Process. All fields but the functions and the conditions are required.

@@ -47,12 +47,12 @@ func allProcesses() []processInfo {
 	return all
 }
 
-// isShell reports whether a process is a shell. The name of one that runs a script is that of the script, and the
+// isShell reports whether a process is a shell, or make. The name of one that runs a script is that of the script, and the
 // link to its program is hidden from other users, so this reads its first argument.
 func isShell(pid int) bool {
 	arguments, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
 	program, _, _ := strings.Cut(string(arguments), "\x00")
-	shells := []string{"sh", "ash", "dash", "bash", "ksh", "mksh", "zsh", "fish", "csh", "tcsh", "busybox"}
+	shells := []string{"sh", "ash", "dash", "bash", "ksh", "mksh", "zsh", "fish", "csh", "tcsh", "busybox", "make", "gmake"}
 	return slices.Contains(shells, strings.TrimPrefix(filepath.Base(program), "-")) // a login shell has the hyphen
 }
 

@@ -18,17 +18,18 @@ func (p *Process) end(i *instance, toSleep bool) {
 		i.tree.signalGroup(syscall.SIGINT)
 		interrupted = true
 	}
-	signalAll, afterCommand := func() { i.tree.signal(p.options.StopSignal) }, func() {}
-	switch first, isAlone := i.tree.firstToStop(p.options.StopScope); {
+	signalRest := func() {}
+	switch {
 	case interrupted:
 		i.tree.signalUninterrupted(p.options.StopSignal)
-	case isAlone && !byItself:
-		signalAndResume(first, p.options.StopSignal)
-		afterCommand = signalAll
+	case byItself, p.options.StopScope == All:
+		i.tree.signal(p.options.StopSignal)
 	default:
-		signalAll()
+		s := &stages{tree: i.tree, signal: p.options.StopSignal}
+		s.begin(p.options.StopScope)
+		signalRest = s.advance
 	}
-	p.awaitTree(i, toSleep, afterCommand)
+	p.awaitTree(i, toSleep, signalRest)
 	inTime := isClosed(i.ended) && !i.tree.alive()
 	if !inTime {
 		i.tree.kill()
@@ -39,20 +40,20 @@ func (p *Process) end(i *instance, toSleep bool) {
 }
 
 // awaitTree waits until the command and its descendants have ended, or are to be killed; see Options.Stop.
-// It calls afterCommand when the command itself has ended.
-func (p *Process) awaitTree(i *instance, toSleep bool, afterCommand func()) {
+// Once the command itself has ended, it calls signalRest at each look at them.
+func (p *Process) awaitTree(i *instance, toSleep bool, signalRest func()) {
 	began, limit := time.Now(), time.After(p.options.Stop)
 	var look <-chan time.Time
 	var wake <-chan struct{} // nil until the limit has passed
 	for ended := i.ended; ; {
 		select {
 		case <-ended:
-			afterCommand()
 			ended, look = nil, time.After(0)
 		case <-look:
 			if !i.tree.alive() {
 				return
 			}
+			signalRest()
 			look = time.After(min(pollPause(time.Since(began)), maxStopPause))
 		case <-limit:
 			if !toSleep && !isClosed(p.stop) {

@@ -5,41 +5,44 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"testing"
 	"time"
 
 	"outrider/sidecar/internal/host/process"
 )
 
-// parentOfAJob lets its child finish after the stop signal, and exits with the child's code.
-const parentOfAJob = `(touch "$1/job"; until test -e "$1/finish"; do sleep 0.01; done) & job=$!
-	trap 'touch "$1/finish"; wait $job; exit $?' TERM
+// parentOfAJob lets its child finish after the stop signal.
+const parentOfAJob = `(touch "$1/job"; until test -e "$1/finish"; do sleep 0.01; done; touch "$1/finished") & job=$!
+	trap 'touch "$1/finish"; wait $job; exit' TERM
 	until test -e "$1/job"; do sleep 0.01; done; ` + serve
 
-func TestOnlyAShellSharesTheStopSignalWithItsChildren(t *testing.T) {
+func TestAParentLetsItsChildFinishBelowAnyWrapper(t *testing.T) {
 	t.Parallel()
 	worker := filepath.Join(t.TempDir(), "worker") // runs the script, but does not look like a shell
 	if err := os.Symlink("/bin/sh", worker); err != nil {
 		t.Fatal(err)
 	}
-	const finished, signalled = 0, 128 + int(syscall.SIGTERM)
+	const dies, traps = `"$@"; exit`, `trap : TERM; "$@"; exit`
 	for _, c := range []struct {
-		program []string
-		scope   process.Scope
-		want    int
+		wrappers []string
+		scope    process.Scope
+		finishes bool
 	}{
-		{[]string{worker}, process.Auto, finished},
-		{[]string{"timeout", "1h", "timeout", "1h", worker}, process.Auto, finished},
-		{[]string{worker}, process.All, signalled},
-		{[]string{"/bin/sh"}, process.Auto, signalled},
-		{[]string{"timeout", "1h", "sh"}, process.Auto, signalled},
+		{nil, process.Auto, true},
+		{[]string{"timeout", "1h"}, process.Auto, true},
+		{[]string{"sh", "-c", dies, "sh"}, process.Auto, true},
+		{[]string{"timeout", "1h", "/bin/sh", "-c", traps, "sh"}, process.Auto, true},
+		{[]string{worker, "-c", dies, "sh"}, process.Auto, true},
+		{[]string{"sh", "-c", dies, "sh"}, process.First, true},
+		{nil, process.All, false},
 	} {
-		r := start(t, parentOfAJob, func(o *process.Options) { o.Command, o.StopScope = append(c.program, o.Command[1:]...), c.scope })
+		r := start(t, parentOfAJob, func(o *process.Options) {
+			o.Command, o.StopScope = slices.Concat(c.wrappers, []string{worker}, o.Command[1:]), c.scope
+		})
 		r.await("starting running")
 		r.Stop(t.Context())
-		if exit := <-r.ended; exit.Code() != c.want {
-			t.Errorf("%q with the scope %d: the job ends with %d, want %d", c.program, c.scope, exit.Code(), c.want)
+		if _, err := os.Stat(filepath.Join(r.folder, "finished")); (err == nil) != c.finishes {
+			t.Errorf("below %q, with the scope %d, the job has finished: %t", c.wrappers, c.scope, err == nil)
 		}
 	}
 }

@@ -3,7 +3,6 @@
 package process
 
 import (
-	"cmp"
 	"maps"
 	"os"
 	"slices"
@@ -99,25 +98,6 @@ func (t *tree) signalUninterrupted(s syscall.Signal) {
 			signalAndResume(p.pid, s)
 		}
 	}
-}
-
-// firstToStop returns the process that gets the stop signal before the others; false if all get it at once.
-// That is also the result of Auto without /proc.
-func (t *tree) firstToStop(scope Scope) (pid int, isAlone bool) {
-	found, _ := t.members() // remembers those that the command's end would leave without a parent
-	if scope != Auto {
-		return t.root, scope == First
-	}
-	// An init process also adopts orphans, which are younger than the child that it has started.
-	slices.SortFunc(found, func(a, b processInfo) int { return cmp.Or(cmp.Compare(a.start, b.start), a.pid-b.pid) })
-	for at := slices.IndexFunc(found, func(p processInfo) bool { return p.pid == t.root }); at >= 0; {
-		first := found[at]
-		if !isRelay(first, found) {
-			return first.pid, !isShell(first.pid)
-		}
-		at = slices.IndexFunc(found, func(p processInfo) bool { return p.parent == first.pid })
-	}
-	return 0, false
 }
 
 // names returns the names of the members, each once.
