@@ -9,7 +9,6 @@ import (
 
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/netaddr"
-	"outrider/sidecar/proxy"
 )
 
 // crashing is a backend that ends the connection of each request without a response, until it is mended.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/validate/content"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -49,7 +50,7 @@ func TestNamesAreThoseThatTheAPIAllows(t *testing.T) {
 			faults = append(faults, validation.IsConfigMapKey(key)...)
 		}
 		for _, value := range m.deployment.Spec.Template.Labels {
-			faults = append(faults, validation.IsValidLabelValue(value)...)
+			faults = append(faults, content.IsLabelValue(value)...)
 		}
 		if len(faults) > 0 {
 			t.Error(strings.Join(faults, "\n"))
