@@ -63,15 +63,18 @@ func TestAReloadChangesWhichClustersWaitForASleepingApp(t *testing.T) {
 	}
 }
 
-func TestOtherBackendsOfAClusterServeWhileTheAppCannotStart(t *testing.T) {
+func TestAClusterWakesTheAppOnlyWhenItsOtherBackendsAreDown(t *testing.T) {
 	t.Parallel()
-	for _, more := range []string{"start: 1h", "start: 100ms, idle: 1h"} {
-		own := withWrappedApp(t, "exec sleep 1000", more)
-		file := filepath.Join(t.TempDir(), "route.js")
-		writeFile(t, file, toSecond)
-		s := start(t, withScript(own+fmt.Sprintf("clusters: { second: { backends: [%q, %q] } }\n", appAddress(own), newBackend(t, "other").addr), file))
-		eventually(t, "the other backend serves", func() bool { return s.get("/").body == "other" })
+	own, other := withApp(t, shortIdle), newBackend(t, "other")
+	s := startScript(t, toSecond, own+fmt.Sprintf("clusters: { second: { backends: [%q, %q], retries: 0, %s } }\n", appAddress(own), other.addr, quick))
+	s.awaitApp("asleep")
+	for range 4 {
+		if a := s.get("/"); a.body != "other" {
+			t.Errorf("while the other backend is up: %+v", a)
+		}
 	}
+	other.die()
+	eventually(t, "the app serves", func() bool { a := s.get("/"); return a.status == http.StatusOK && a.body != "other" })
 }
 
 func TestAProbeThatReachesTheAppByAReactionLetsItSleep(t *testing.T) {

@@ -35,11 +35,12 @@ type captureOptions struct {
 	listen       func(name, address string) (net.Listener, error)
 	serve        func(*listener)       // serve starts a task that accepts connections.
 	stopServing  func(*proxy.Listener) // stopServing lets the requests in progress finish.
-	firstStart   time.Duration         // See appStartWait.
+	firstStart   time.Duration         // firstStart is what is left of appStartWait.
 }
 
 // appStartWait is the time after which an address that serves without the app opens, although the app has never
 // been up. Until then, a script that waits for the port waits for the app. An app that takes longer may be gone for good.
+// The time counts from the creation of the network, so that a restart of the sidecar alone does not begin it again.
 const appStartWait = time.Minute
 
 // capture is the capture address of one listener.

@@ -44,6 +44,8 @@ func (a *App) healthChanged(c health.Change) {
 	if c.Cluster == upstream.AppCluster {
 		a.readinessChanged()
 		a.captures.wake()
+	} else if !a.own.Running() {
+		a.own.Hold()
 	}
 }
 

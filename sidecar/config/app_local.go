@@ -22,8 +22,8 @@ func (c *Config) IsAppAddress(address string) bool {
 	return address == c.App || isLocalhost(address) && (isLocalhost(c.App) || c.appOnAll) && portIn(address) == portIn(c.App)
 }
 
-// IsApp reports whether all backends of a cluster are the app, as in one that gives some requests a longer timeout.
-func (c *Config) IsApp(cluster Cluster) bool {
+// isApp reports whether all backends of a cluster are the app, as in one that gives some requests a longer timeout.
+func (c *Config) isApp(cluster Cluster) bool {
 	isOther := func(b Backend) bool { return !c.IsAppAddress(b.Address()) }
 	return cluster.Name == "app" || len(cluster.Backends) > 0 && !slices.ContainsFunc(cluster.Backends, isOther)
 }
@@ -36,6 +36,6 @@ func (c *Config) ServesWithoutApp(l Listener) bool {
 		if l.Cluster == "" && c.Script.File == "" {
 			isReachable = to.Name == c.DefaultCluster || to.Name == builtinOne
 		}
-		return isReachable && (!c.IsApp(to) || to.OnAllDown.Hold() > 0)
+		return isReachable && (!c.isApp(to) || to.OnAllDown.Hold() > 0)
 	})
 }

@@ -16,12 +16,6 @@ func (s *Supervisor) cluster() *upstream.Cluster {
 	return s.options.Clusters().ByName[upstream.AppCluster]
 }
 
-// waitsForApp reports whether the requests for a cluster wait while the app does not run. If the cluster has other
-// backends too, they do so only for an app that sleeps, which nothing else would wake.
-func (s *Supervisor) waitsForApp(u *upstream.Cluster) bool {
-	return u.OnlyApp() || s.Sleeps() && u.HasApp()
-}
-
 // backends returns the app as a backend of each cluster that has it.
 func (s *Supervisor) backends() iter.Seq2[*upstream.Cluster, *cluster.Backend] {
 	return func(yield func(*upstream.Cluster, *cluster.Backend) bool) {
@@ -35,20 +29,24 @@ func (s *Supervisor) backends() iter.Seq2[*upstream.Cluster, *cluster.Backend] {
 	}
 }
 
-// Hold holds the app's requests back unless it is ready. It has to be called again when the clusters have changed.
+// Hold holds the app's requests back unless it is ready, or their cluster has another usable backend. It has to be
+// called again when the clusters or their health have changed.
 func (s *Supervisor) Hold() {
 	if s == nil || s.isWorker() {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	for u, b := range s.backends() {
+		if s.last.State != process.Running && len(u.BesideApp()) > 0 {
+			u.SetState(b.Addr(), cluster.Down)
+		}
+	}
+	isUsable := func(b *cluster.Backend) bool { return b.State() != cluster.Down }
 	for _, u := range s.options.Clusters().InUse() {
 		var p *cluster.Pause
-		if s.waitsForApp(u) {
+		if u.HasApp() && !slices.ContainsFunc(u.BesideApp(), isUsable) {
 			p = s.pause(u.Policy())
-		}
-		if p != nil && p.Hold == 0 && !u.OnlyApp() { // the other backends serve
-			p = nil
 		}
 		if p != nil || u.Pause() != nil {
 			u.SetPause(p)

@@ -5,18 +5,21 @@ import (
 	"slices"
 
 	"outrider/sidecar/cluster"
-	"outrider/sidecar/config"
 )
 
 // IsApp reports whether a backend of the cluster is the app next to this sidecar.
-func (u *Cluster) IsApp(b *cluster.Backend) bool { return u.isApp || u.isAppAddress(b.Address()) }
-
-// OnlyApp reports whether the cluster has no backend but the app.
-func (u *Cluster) OnlyApp() bool { return u.isApp }
+func (u *Cluster) IsApp(b *cluster.Backend) bool {
+	return u.Name() == AppCluster || u.isAppAddress(b.Address())
+}
 
 // HasApp reports whether the app is a backend of the cluster, which may have others too.
 func (u *Cluster) HasApp() bool {
-	return u.isApp || slices.ContainsFunc(u.Config.Backends, func(b config.Backend) bool { return u.isAppAddress(b.Address()) })
+	return u.Name() == AppCluster || slices.ContainsFunc(u.Backends(), u.IsApp)
+}
+
+// BesideApp returns the backends that are not the app.
+func (u *Cluster) BesideApp() []*cluster.Backend {
+	return slices.DeleteFunc(slices.Clone(u.Backends()), u.IsApp)
 }
 
 // InUse returns the clusters that requests may have, including those that the last reload has removed.
