@@ -81,13 +81,13 @@ func TestEveryTextHasContrastAndEveryControlAName(t *testing.T) {
 	p.awaitText(".failures li", "3 × no cluster")
 	check := func(what string) {
 		t.Helper()
-		if texts := eval[string](p, faint); texts != "" {
+		if texts := p.eval[string](faint); texts != "" {
 			t.Errorf("%s has faint texts:\n%s", what, texts)
 		}
-		if names := eval[string](p, nameless); names != "" {
+		if names := p.eval[string](nameless); names != "" {
 			t.Errorf("%s has controls without a name:\n%s", what, names)
 		}
-		if controls := eval[string](p, unreachable); controls != "" {
+		if controls := p.eval[string](unreachable); controls != "" {
 			t.Errorf("%s has controls that the Tab key does not reach:\n%s", what, controls)
 		}
 	}
@@ -107,7 +107,7 @@ func TestEveryTextHasContrastAndEveryControlAName(t *testing.T) {
 			}
 			p.view("requests")
 			p.await(`document.querySelector('button.request')`)
-			p.do(chromedp.Evaluate(`document.querySelector('button.request').click()`, nil))
+			p.exec(`document.querySelector('button.request').click()`)
 			p.awaitText("dialog[open] h3", "Outcome")
 			check("an explanation, " + scheme)
 			p.do(chromedp.Click("dialog[open] .close"))

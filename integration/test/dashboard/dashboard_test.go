@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
@@ -57,7 +58,7 @@ func TestAllViewsShowASmallFleetInEverySize(t *testing.T) {
 	p.view("peers")
 	p.await(`document.querySelectorAll('tr[data-peer]').length === 2`)
 	p.await(`document.querySelectorAll('tr[data-peer=shop-2] [data-drift]').length > 0`)
-	if drifts := eval[int](p, `document.querySelectorAll('tr[data-peer=shop-1] [data-drift]').length`); drifts != 0 {
+	if drifts := p.eval[int](`document.querySelectorAll('tr[data-peer=shop-1] [data-drift]').length`); drifts != 0 {
 		t.Error("the sidecar differs from itself")
 	}
 	p.awaitText("tr[data-peer=shop-2] td .pill[data-state=ok]", " active")
@@ -133,7 +134,7 @@ func TestDeadBackendAppearsLiveWithItsObserver(t *testing.T) {
 	p.view("health")
 	p.await(fmt.Sprintf(`document.querySelector('tr[data-backend=%q] button[data-state=down]')`, all[0].address))
 	own := fmt.Sprintf("tr[data-backend=%q] td:nth-child(3) button", all[0].address)
-	p.do(chromedp.Evaluate(fmt.Sprintf(`document.querySelector(%q).focus()`, own), nil))
+	p.exec(fmt.Sprintf(`document.querySelector(%q).focus()`, own))
 	p.awaitText("#tip", "This sidecar")
 	p.awaitText("#tip", "connection refused")
 	p.shoot("tip-by-focus")
@@ -143,7 +144,7 @@ func TestDeadBackendAppearsLiveWithItsObserver(t *testing.T) {
 	p.awaitText("#tip", all[1].address+" has been up for")
 	p.do(chromedp.KeyEvent(kb.Escape))
 	p.await(`document.querySelector('#tip').hidden`)
-	p.do(chromedp.Evaluate(fmt.Sprintf(`document.querySelector(%q).dispatchEvent(new PointerEvent('pointerenter'))`, own), nil))
+	p.exec(fmt.Sprintf(`document.querySelector(%q).dispatchEvent(new PointerEvent('pointerenter'))`, own))
 	p.awaitText("#tip", "This sidecar")
 
 	all[0].begin()
@@ -168,15 +169,15 @@ func TestMarkupInRequestsIsEscaped(t *testing.T) {
 	p.awaitText("button.request", "<script>window.hacked=1</script>")
 	p.awaitText(".rule", hostile)
 	p.shoot("hostile")
-	p.do(chromedp.Evaluate(`[...document.querySelectorAll('button.request')].find((one) => one.textContent.includes('<img')).click()`, nil))
+	p.exec(`[...document.querySelectorAll('button.request')].find((one) => one.textContent.includes('<img')).click()`)
 	p.awaitText("dialog dd", hostile)
 	p.awaitText("dialog dd", "X-A: ")
 	p.awaitText("dialog dt", "on.503.path")
 	p.shoot("hostile-explained")
-	if eval[bool](p, `'hacked' in window`) {
+	if p.eval[bool](`'hacked' in window`) {
 		t.Error("what a client sent has run")
 	}
-	if found := eval[int](p, `document.querySelectorAll('main img, main script, main svg[onload], dialog img').length`); found != 0 {
+	if found := p.eval[int](`document.querySelectorAll('main img, main script, main svg[onload], dialog img').length`); found != 0 {
 		t.Errorf("what a client sent has become %d elements", found)
 	}
 	p.do(chromedp.KeyEvent(kb.Escape))
@@ -203,11 +204,11 @@ func TestRequestListFiltersAndExplainsRequests(t *testing.T) {
 	p.await(rows(1))
 	s.ask("/one/cart?again")
 	p.await(rows(2)) // live
-	p.do(chromedp.Evaluate(`{ const f = document.querySelector('.filter'); f.value = ''; f.dispatchEvent(new Event('input')); }`, nil))
+	p.exec(`{ const f = document.querySelector('.filter'); f.value = ''; f.dispatchEvent(new Event('input')); }`)
 	p.await(rows(4))
-	p.do(chromedp.Evaluate(`{ const f = document.querySelector('select[aria-label=status]'); f.value = '5xx'; f.dispatchEvent(new Event('change')); }`, nil))
+	p.exec(`{ const f = document.querySelector('select[aria-label=status]'); f.value = '5xx'; f.dispatchEvent(new Event('change')); }`)
 	p.await(rows(1))
-	p.do(chromedp.Evaluate(`document.querySelector('button.request').click()`, nil))
+	p.exec(`document.querySelector('button.request').click()`)
 	p.awaitText("dialog h2", "GET /one/bad")
 	p.awaitText("dialog .lead", "500")
 	p.awaitText("dialog dd", "route.js:2")
@@ -224,7 +225,7 @@ func TestAnOverrideIsAddedToTheRequestThatIsViewed(t *testing.T) {
 	s.ask("/one/cart")
 	p.view("requests")
 	p.awaitText("button.request", "/one/cart")
-	p.do(chromedp.Evaluate(`document.querySelector('button.request').click()`, nil))
+	p.exec(`document.querySelector('button.request').click()`)
 	p.awaitText("dialog h3", "Override requests like this one")
 	p.do(chromedp.Click(`//dialog//button[.='Add override']`))
 	p.awaitText("dialog form", "override 1, 1 of 1 left: respond 503 for GET /one/cart, cluster one")
@@ -258,7 +259,7 @@ func TestAnOverrideIsAddedToTheClusterOfATCPConnection(t *testing.T) {
 	_ = conn.Close()
 	p.view("requests")
 	p.awaitText("button.request", "TCP db")
-	p.do(chromedp.Evaluate(`document.querySelector('button.request').click()`, nil))
+	p.exec(`document.querySelector('button.request').click()`)
 	p.awaitText("dialog li", "accepted")
 	p.do(chromedp.Click(`//dialog//button[.='Add override']`))
 	p.awaitText("dialog form", "override 1, 1 of 1 left: delay 2s for cluster one")
@@ -297,20 +298,21 @@ func TestScriptEditorValidatesComparesAndCopies(t *testing.T) {
 	p.await(`document.querySelector('.gutter span:nth-child(2)').dataset.state === 'bad'`)
 	p.await(`document.querySelector('.notes span')`)
 	p.shoot("workbench-fault")
-	p.do(chromedp.Evaluate(`document.querySelector('.report .place').click()`, nil))
-	if at := eval[int](p, `document.querySelector('.editor textarea').selectionStart`); at < len("function route(req) {\n") || at > len("function route(req) {\n  const x = ;\n") {
+	p.exec(`document.querySelector('.report .place').click()`)
+	if at := p.eval[int](`document.querySelector('.editor textarea').selectionStart`); at < len("function route(req) {\n") || at > len("function route(req) {\n  const x = ;\n") {
 		t.Errorf("the place leads to %d", at)
 	}
 
 	moved := lines("function route(req) {", "  return req.path === '/one/4' ? 'two' : req.path.startsWith('/one/') ? 'one' : 'two';", "}")
 	p.replace(moved)
 	p.await(`document.querySelector('.report').childElementCount === 0`) // the report on the previous text is removed
-	p.do(chromedp.Focus(".editor textarea"), chromedp.Evaluate(`document.querySelector('.editor textarea').dispatchEvent(new KeyboardEvent('keydown', { key: 'Enter', ctrlKey: true, bubbles: true, cancelable: true }))`, nil))
+	p.do(chromedp.Focus(".editor textarea"))
+	p.exec(`document.querySelector('.editor textarea').dispatchEvent(new KeyboardEvent('keydown', { key: 'Enter', ctrlKey: true, bubbles: true, cancelable: true }))`)
 	p.awaitText(".moved", "1 of 20 recorded requests would move from one to two")
 	p.awaitText(".samples", "/one/4")
 	p.shoot("workbench-moves")
 
-	if eval[bool](p, `[...document.querySelectorAll('.bench button')].some((one) => one.textContent.startsWith('Save') && !one.hidden)`) {
+	if p.eval[bool](`[...document.querySelectorAll('.bench button')].some((one) => one.textContent.startsWith('Save') && !one.hidden)`) {
 		t.Error("without admin.edit it can be saved")
 	}
 	p.click("Copy")
@@ -329,10 +331,10 @@ func TestScriptEditorSavesWithAdminEdit(t *testing.T) {
 	p.awaitText("#live", "live")
 	p.view("script")
 	p.await(`document.querySelector('.editor textarea').value.includes('startsWith')`)
-	before := eval[string](p, `document.querySelector('[data-fact=version]').textContent`)
+	before := p.eval[string](`document.querySelector('[data-fact=version]').textContent`)
 	next := lines("// every request", "function route() { return 'two'; }")
 	p.replace(next)
-	if !eval[bool](p, `[...document.querySelectorAll('.bench button')].find((one) => one.textContent.startsWith('Save')).disabled`) {
+	if !p.eval[bool](`[...document.querySelectorAll('.bench button')].find((one) => one.textContent.startsWith('Save')).disabled`) {
 		t.Error("it can be saved without a try")
 	}
 	p.click("Validate")
@@ -366,14 +368,14 @@ func TestLinkSignsInOnceAndTheTokenAlways(t *testing.T) {
 	link := s.link()
 	p := open(t, link)
 	p.awaitText("#live", "live")
-	if at := eval[string](p, `location.href`); strings.Contains(at, "in=") {
+	if at := p.eval[string](`location.href`); strings.Contains(at, "in=") {
 		t.Errorf("the link's word stays in the address: %s", at)
 	}
 	cookies := p.cookies()
 	if len(cookies) != 1 || !cookies[0].HTTPOnly || cookies[0].SameSite != network.CookieSameSiteStrict {
 		t.Fatalf("the cookies are %+v", cookies)
 	}
-	if seen := eval[string](p, `document.cookie`); seen != "" {
+	if seen := p.eval[string](`document.cookie`); seen != "" {
 		t.Errorf("scripts see the cookie %q", seen)
 	}
 	p.wantQuiet(s.admin)
@@ -395,7 +397,8 @@ func TestLinkSignsInOnceAndTheTokenAlways(t *testing.T) {
 	second.awaitText("button.request", "/one/now")
 
 	// Without its cookie, the browser is asked to sign in again.
-	second.do(network.ClearBrowserCookies(), chromedp.SendKeys(".filter", "now"))
+	second.call(network.ClearBrowserCookies, cdp.Empty{})
+	second.do(chromedp.SendKeys(".filter", "now"))
 	second.await(`!document.querySelector('.letin').hidden`)
 }
 
@@ -443,10 +446,10 @@ func TestOtherOriginsCannotUseASignedInBrowser(t *testing.T) {
 	s := start(t, "shop", clusters(one, one)+"admin: { listen: ADMIN, edit: true, overrides: true }\n", pathRoutes)
 	p := open(t, s.link())
 	p.awaitText("#live", "live")
-	if said := eval[string](p, `fetch('/script').then((one) => String(one.status))`, awaitPromise); said != "200" {
+	if said := p.eval[string](`fetch('/script').then((one) => String(one.status))`, chromedp.EvalAwaitPromise); said != "200" {
 		t.Fatalf("our own page is answered %s", said)
 	}
-	if said := eval[string](p, `fetch('/reload', { method: 'POST' }).then((one) => String(one.status))`, awaitPromise); said != "401" {
+	if said := p.eval[string](`fetch('/reload', { method: 'POST' }).then((one) => String(one.status))`, chromedp.EvalAwaitPromise); said != "401" {
 		t.Errorf("without the key a write of our own page is answered %s", said)
 	}
 
@@ -474,13 +477,13 @@ func TestOtherOriginsCannotUseASignedInBrowser(t *testing.T) {
 		`new Promise((yes, no) => { const tap = new EventSource('http://ADMIN/tap', { withCredentials: true }); tap.onmessage = yes; tap.onerror = no; })`,
 		`new Promise((yes, no) => { const frame = document.createElement('iframe'); frame.src = 'http://ADMIN/'; frame.onload = () => { try { yes(frame.contentDocument.title || no()); } catch { no(); } }; document.body.append(frame); })`,
 	} {
-		told := eval[string](p, strings.ReplaceAll(try, "ADMIN", s.admin)+`.then((said) => 'told ' + said, () => 'refused')`, awaitPromise)
+		told := p.eval[string](strings.ReplaceAll(try, "ADMIN", s.admin)+`.then((said) => 'told ' + said, () => 'refused')`, chromedp.EvalAwaitPromise)
 		if told != "refused" {
 			t.Errorf("%s is %s", try, told)
 		}
 	}
 	// The browser sends a simple request also if the page must not see its response.
-	p.do(chromedp.Evaluate(`fetch('http://`+s.admin+`/overrides', { method: 'POST', mode: 'no-cors', credentials: 'include', body: '{"respond": {}}' }).catch(() => 0)`, nil, awaitPromise))
+	p.exec(`fetch('http://`+s.admin+`/overrides', { method: 'POST', mode: 'no-cors', credentials: 'include', body: '{"respond": {}}' }).catch(() => 0)`, chromedp.EvalAwaitPromise)
 	if told, err := s.command("overrides").CombinedOutput(); err != nil || string(told) != "no overrides\n" {
 		t.Errorf("the other page has added %s: %v", told, err)
 	}

@@ -37,7 +37,7 @@ func TestTheReadmesPictureShowsALostBackendAndNoFailedRequest(t *testing.T) {
 	p.awaitText("[data-cluster=api] .pill", "2 of 3 usable")
 	p.await(`document.querySelector('[data-cluster=api] path.main').getAttribute('d')`)
 	p.await(`!document.querySelector('main').innerText.includes('loading')`)
-	if failed := eval[string](p, `document.querySelector('.figure:nth-child(2) b').textContent`); failed != "0%" {
+	if failed := p.eval[string](`document.querySelector('.figure:nth-child(2) b').textContent`); failed != "0%" {
 		t.Errorf("%s of the requests have failed", failed)
 	}
 	p.shoot("readme")

@@ -40,10 +40,10 @@ func TestThePageStaysSmallWithFiveHundredClusters(t *testing.T) {
 				name := fmt.Sprintf("500-%s-%d-%s", view, width, scheme)
 				p.wantFits(name)
 				p.shoot(name)
-				if n := eval[int](p, elements); n > 1500 {
+				if n := p.eval[int](elements); n > 1500 {
 					t.Errorf("%s has %d elements", name, n)
 				}
-				if screens := eval[float64](p, `document.documentElement.scrollHeight / innerHeight`); screens > 4 {
+				if screens := p.eval[float64](`document.documentElement.scrollHeight / innerHeight`); screens > 4 {
 					t.Errorf("%s is %.1f screens high", name, screens)
 				}
 			}
@@ -62,7 +62,7 @@ func TestThePageStaysSmallWithFiveHundredClusters(t *testing.T) {
 	p.do(chromedp.KeyEvent("/"))
 	p.await(`document.activeElement.matches('.many .filter[aria-label]')`)
 	filter := func(words string) {
-		p.do(chromedp.Evaluate(fmt.Sprintf(`{ const f = document.activeElement; f.value = %q; f.dispatchEvent(new Event('input')); }`, words), nil))
+		p.exec(fmt.Sprintf(`{ const f = document.activeElement; f.value = %q; f.dispatchEvent(new Event('input')); }`, words))
 	}
 	filter("TEAM-49")
 	p.awaitText(".many [role=status]", "9 of 500 clusters")
@@ -87,14 +87,14 @@ func TestThePageStaysSmallWithFiveHundredClusters(t *testing.T) {
 	focused("team-498")
 	p.do(chromedp.KeyEvent(kb.PageUp))
 	focused("team-488")
-	if at := eval[string](p, `document.activeElement.closest('tr').getAttribute('aria-rowindex') + ' of ' + document.querySelector('.clusters').getAttribute('aria-rowcount')`); at != "491 of 501" {
+	if at := p.eval[string](`document.activeElement.closest('tr').getAttribute('aria-rowindex') + ' of ' + document.querySelector('.clusters').getAttribute('aria-rowcount')`); at != "491 of 501" {
 		t.Errorf("a screen reader says row %s", at)
 	}
 	p.do(chromedp.KeyEvent(kb.Enter))
 	p.await(`document.querySelector('.detail [data-cluster=team-488]')`)
 
 	// The focus stays when its row is scrolled away or moves.
-	p.do(chromedp.Evaluate(`document.querySelector('.clusters').closest('.scroll').scrollTop = 0`, nil))
+	p.exec(`document.querySelector('.clusters').closest('.scroll').scrollTop = 0`)
 	p.await(`[...document.querySelectorAll('.clusters tbody tr')].some((one) => one.dataset.name === 'team-001')`)
 	zebra[0].begin()
 	p.await(`document.querySelector('.clusters tbody tr').dataset.name === 'team-000'`)
