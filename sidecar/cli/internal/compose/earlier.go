@@ -41,9 +41,9 @@ func (e Earlier) kept(service string) configuration {
 	return configuration{}
 }
 
-// duration returns a setting, and false if it is not written as a duration.
-func (c configuration) duration(section, key string) (time.Duration, bool) {
-	d, err := time.ParseDuration(Variables{}.resolve(c.get(section, key)))
+// shutdown returns a setting of that section, and false if it is not written as a duration.
+func (c configuration) shutdown(key string) (time.Duration, bool) {
+	d, err := time.ParseDuration(Variables{}.resolve(c.get("shutdown", key)))
 	return d, err == nil
 }
 

@@ -76,5 +76,5 @@ services:`)
 		text.WriteString(block(mapping{s}, "  ") + "\n")
 	}
 	text.WriteString("\nvolumes:" + block(volumes, "  ") + "\n")
-	return []byte(text.String())
+	return withCopyList(text.String())
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // Stale compares this override with an existing file, and returns a line for each setting of the project that the
-// file lacks, or still has. It looks only at the keys that init copies, so other edits of the file do not count, and
+// file lacks, or still has. It looks only at what init copies, so the user's additions to the file do not count, and
 // nor does what another release or machine would write differently.
 func (o *Override) Stale(file string, text []byte) ([]string, error) {
 	documents, err := readDocuments(file, text)
@@ -24,7 +24,7 @@ func (o *Override) Stale(file string, text []byte) ([]string, error) {
 		existing = append(existing, document.section("services")...)
 	}
 	var lines []string
-	wanted := firstDocument(o.Text).section("services")
+	wanted, copied := firstDocument(o.Text).section("services"), readCopyList(text)
 	for _, name := range wanted.keys() {
 		if name == stateService { // it has no copies
 			continue
@@ -33,28 +33,26 @@ func (o *Override) Stale(file string, text []byte) ([]string, error) {
 			lines = append(lines, name+" is missing")
 			continue
 		}
-		for _, difference := range differences(wanted.section(name), Variables{}.normalize(existing.section(name))) {
-			lines = append(lines, name+" "+difference)
-		}
+		lines = append(lines, differences(name, wanted.section(name), Variables{}.normalize(existing.section(name)), copied)...)
 	}
 	return lines, nil
 }
 
 // differences describes how the copies in a service of the existing file differ from the wanted ones.
-func differences(wanted, existing mapping) (lines []string) {
+func differences(service string, wanted, existing mapping, copied copyList) (lines []string) {
 	want, have := copies(wanted), copies(existing)
 	for _, setting := range slices.Sorted(maps.Keys(want)) {
 		if !have[setting] {
-			lines = append(lines, "lacks "+setting)
+			lines = append(lines, service+" lacks "+setting)
 		}
 	}
 	for _, setting := range slices.Sorted(maps.Keys(have)) {
-		if !want[setting] {
-			lines = append(lines, "still has "+setting)
+		if !want[setting] && copied.has(service, setting) {
+			lines = append(lines, service+" still has "+setting)
 		}
 	}
 	if needed, has := stopPeriodOf(wanted), stopPeriodOf(existing); has < needed {
-		lines = append(lines, fmt.Sprintf("needs a stop_grace_period of %v, but has %v", needed, has))
+		lines = append(lines, fmt.Sprintf("%s needs a stop_grace_period of %v, but has %v", service, needed, has))
 	}
 	return lines
 }

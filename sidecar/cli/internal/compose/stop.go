@@ -38,7 +38,7 @@ const (
 	dockerGrace  = 10 * time.Second        // the default of stop_grace_period
 	defaultDrain = 2 * time.Second         // of shutdown.drain
 	defaultGrace = 8 * time.Second         // of shutdown.grace, for a separate sidecar
-	maxGrace     = time.Hour               // of shutdown.grace
+	maxPending   = 7 * 24 * time.Hour      // of shutdown.pending
 	requestTime  = 3500 * time.Millisecond // by which requests can delay the app's stop signal, unless shutdown.grace is written
 	exitTime     = time.Second             // for the sidecar, after the app or the last request has ended
 )
@@ -48,32 +48,36 @@ const (
 func (r *process) keepStopTime() error {
 	had, notes, err := r.service.stopTime()
 	r.notes = append(r.notes, notes...)
-	grace, configured := r.kept.duration("shutdown", "grace")
+	grace, configured := r.kept.shutdown("grace")
 	switch {
 	case !configured:
 		grace = requestTime + had
 	case grace/2 < had:
 		r.note("%s had %v to stop; with a shutdown.grace of %v, slow requests can leave it only half of that grace", r.Service, had, grace)
 	}
-	r.keys = r.keys.with("stop_grace_period", r.kept.stopPeriod(grace))
+	pending, _ := r.kept.shutdown("pending")
+	r.keys = r.keys.with("stop_grace_period", r.kept.stopPeriod(pending+grace))
 	return err
 }
 
-// keepStopTime lets a separate sidecar finish the requests that its app may finish.
+// keepStopTime lets a separate sidecar finish the requests that its app may finish. It sets shutdown.pending, because
+// with a longer grace, one open stream would keep callers out for all of that time.
 func (m *plan) keepStopTime(s *service, kept configuration) error {
 	had, notes, err := s.stopTime()
 	m.notes = append(m.notes, notes...)
-	grace, configured := kept.duration("shutdown", "grace")
-	switch {
-	case !configured && had > dockerGrace:
-		grace = min(had, maxGrace)
-		m.sidecarVariables = append(m.sidecarVariables, "OUTRIDER_SHUTDOWN__GRACE="+grace.String())
-	case !configured:
+	grace, configured := kept.shutdown("grace")
+	if !configured {
 		grace = defaultGrace
-	case kept.drain()+grace < had:
-		m.notes = append(m.notes, fmt.Sprintf("%s has %v to stop, but with a shutdown.grace of %v, its sidecar ends requests sooner", m.Service, had, grace))
 	}
-	m.stopPeriod = kept.stopPeriod(grace)
+	pending, configured := kept.shutdown("pending")
+	if !configured && had > max(dockerGrace, kept.drain()+grace) {
+		pending = min(had, maxPending)
+		m.sidecarVariables = append(m.sidecarVariables, "OUTRIDER_SHUTDOWN__PENDING="+pending.String())
+	}
+	if limit := kept.drain() + pending + grace; limit < had {
+		m.notes = append(m.notes, fmt.Sprintf("%s has %v to stop, but its sidecar ends requests after %v, the sum of shutdown.drain, pending and grace", m.Service, had, limit))
+	}
+	m.stopPeriod = kept.stopPeriod(pending + grace)
 	return err
 }
 
@@ -92,12 +96,12 @@ func (s *service) stopTime() (had time.Duration, notes []string, err error) {
 }
 
 // stopPeriod returns the stop_grace_period of a sidecar that needs this time after its drain.
-func (c configuration) stopPeriod(grace time.Duration) string {
-	return fmt.Sprintf("%ds", int64((c.drain()+grace+exitTime+time.Second-1)/time.Second))
+func (c configuration) stopPeriod(afterDrain time.Duration) string {
+	return fmt.Sprintf("%ds", int64((c.drain()+afterDrain+exitTime+time.Second-1)/time.Second))
 }
 
 func (c configuration) drain() time.Duration {
-	if drain, configured := c.duration("shutdown", "drain"); configured {
+	if drain, configured := c.shutdown("drain"); configured {
 		return drain
 	}
 	return defaultDrain

@@ -39,7 +39,7 @@ func write(plans []plan, comments []string, o Options) ([]byte, error) {
 		"Plans": plans, "Folder": o.Folder, "Header": header(names, comments, o), "Legacy": o.Legacy, "KeyProvider": keyService, "Intervals": intervals,
 	})
 	text.WriteString("\nvolumes:" + block(volumes, "  ") + "\n")
-	return text.Bytes(), err
+	return withCopyList(text.String()), err
 }
 
 // header returns the first lines of an override file.
@@ -231,7 +231,7 @@ services:
 {{- if and .Held $.Intervals }}{{ template "remedy" $ }}
     healthcheck: { {{ $.Intervals }} }
 {{- end }}
-    stop_grace_period: {{ .StopPeriod }} # shutdown.drain plus shutdown.grace, with a margin
+    stop_grace_period: {{ .StopPeriod }} # the sum of shutdown.drain, pending and grace, with a margin
     restart: unless-stopped{{ .Profiles }}
 {{- if .SharesFiles }}
 

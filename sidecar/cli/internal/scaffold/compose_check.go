@@ -104,6 +104,9 @@ func (a composeOptions) checkOverride(ctx context.Context, file string) error {
 	if again.sharesContainer() || again.outbound {
 		advice = "it also depends on the images, so build or pull them first; to renew it, run"
 	}
+	if !isUnedited(text) {
+		advice += " this, and then take your own edits from the backup that it names"
+	}
 	return fmt.Errorf("%s no longer fits the project:\n  %s\n%s:\n  %s", file, strings.Join(stale, "\n  "), advice, command)
 }
 
