@@ -1,20 +1,31 @@
 // Package statedir gives each of the sidecars that share a volume a directory of its own.
 //
 // The directories are named UID-1, UID-2 and so on. A sidecar holds a lock on the file "owner" in its directory,
-// and writes its host name there. They are reused, so there are never more than sidecars have run at once.
+// and writes its host name there. The modification time of the file "used" is when a sidecar last ran with that
+// directory. They are reused, so there are never more than sidecars have run at once.
 package statedir
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"syscall"
+	"time"
 )
 
-const ownerFile = "owner"
+const (
+	ownerFile = "owner"
+	usedFile  = "used"
+	// markInterval is how old the mark of a sidecar can be when it is killed.
+	markInterval = 5 * time.Second
+)
 
 // Claims holds directories until the process ends.
 type Claims struct {
@@ -26,7 +37,7 @@ type Claims struct {
 }
 
 // Claim returns a directory in parent that no other running sidecar has: the one that this host had before, or
-// else the first free one, so that a new container continues where the one that it replaces has stopped.
+// else the one that was in use last, so that a new container continues where the one that it replaces has stopped.
 // Further calls return the same.
 func (c *Claims) Claim(parent string) (string, error) {
 	c.mu.Lock()
@@ -45,8 +56,13 @@ func (c *Claims) Claim(parent string) (string, error) {
 }
 
 func (c *Claims) take(parent string) (*os.File, error) {
-	for n := c.earlier(parent); ; n++ {
-		owner, err := lock(numbered(parent, n))
+	existing := c.byPreference(parent)
+	for i := 0; ; i++ {
+		dir := numbered(parent, i+1)
+		if i < len(existing) {
+			dir = existing[i].dir
+		}
+		owner, err := lock(dir)
 		if errors.Is(err, syscall.EWOULDBLOCK) {
 			continue
 		}
@@ -57,17 +73,31 @@ func (c *Claims) take(parent string) (*os.File, error) {
 	}
 }
 
-// earlier returns the number of the first directory that this host has had, or 1.
-func (c *Claims) earlier(parent string) int {
+// candidate is a directory that a sidecar has had.
+type candidate struct {
+	dir     string
+	foreign int       // 1 if another host had it last, else 0
+	used    time.Time // zero if it was never marked
+}
+
+// byPreference returns the directories of this user in the order in which Claim tries them.
+func (c *Claims) byPreference(parent string) (all []candidate) {
 	for n := 1; ; n++ {
-		host, err := os.ReadFile(filepath.Join(numbered(parent, n), ownerFile))
+		one := candidate{dir: numbered(parent, n)}
+		host, err := os.ReadFile(filepath.Join(one.dir, ownerFile))
 		if err != nil {
-			return 1
+			break
 		}
-		if string(host) == c.Host {
-			return n
+		if string(host) != c.Host {
+			one.foreign = 1
 		}
+		if info, err := os.Stat(filepath.Join(one.dir, usedFile)); err == nil {
+			one.used = info.ModTime()
+		}
+		all = append(all, one)
 	}
+	slices.SortStableFunc(all, func(a, b candidate) int { return cmp.Or(a.foreign-b.foreign, b.used.Compare(a.used)) })
+	return all
 }
 
 // numbered includes the user, because a one-off container that runs as root would leave files that the app's user
@@ -90,6 +120,30 @@ func lock(dir string) (*os.File, error) {
 		return nil, fmt.Errorf("lock %s: %w", owner.Name(), err)
 	}
 	return owner, nil
+}
+
+// Run marks the claimed directories as used until ctx is done. The time of the last write to a directory cannot
+// replace that mark, because every sidecar writes when it starts, and may then run for months.
+func (c *Claims) Run(ctx context.Context) {
+	for c.mark() && ctx.Err() == nil {
+		select {
+		case <-ctx.Done():
+		case <-time.After(markInterval):
+		}
+	}
+}
+
+// mark reports whether there is a directory to mark. It ignores errors, which saving the state reports.
+func (c *Claims) mark() bool {
+	c.mu.Lock()
+	owners := slices.Collect(maps.Values(c.held))
+	c.mu.Unlock() // a disk that hangs must not block the Claim of a reload
+	for _, owner := range owners {
+		file := filepath.Join(filepath.Dir(owner.Name()), usedFile)
+		_ = os.WriteFile(file, nil, 0o600)
+		_ = os.Chtimes(file, time.Time{}, time.Now()) // the kernel's own time is coarser
+	}
+	return len(owners) > 0
 }
 
 // Share lets every user claim a directory in each subdirectory of volumes, and returns those. As in /tmp, no user

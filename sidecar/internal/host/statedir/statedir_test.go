@@ -1,10 +1,16 @@
 package statedir
 
 import (
+	"context"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"outrider/integration/testkit/faketime"
 )
 
 // start claims a directory for a host. stop releases it, as the end of a process does.
@@ -15,7 +21,12 @@ func start(t *testing.T, parent, host string) (dir string, stop func()) {
 	if again, _ := c.Claim(parent); err != nil || again != dir {
 		t.Fatalf("%q, then %q: %v", dir, again, err)
 	}
-	stop = func() { _ = c.held[parent].Close() }
+	stop = sync.OnceFunc(func() {
+		ended, end := context.WithCancel(context.Background())
+		end()
+		c.Run(ended)
+		_ = c.held[parent].Close()
+	})
 	t.Cleanup(stop)
 	return dir, stop
 }
@@ -37,14 +48,38 @@ func TestReplicasKeepTheirDirectoriesInAnyOrderOfStarts(t *testing.T) {
 }
 
 func TestANewContainerGetsTheDirectoryOfTheOneThatItReplaces(t *testing.T) {
-	parent := t.TempDir()
-	old, stopOld := start(t, parent, "old")
-	_, stopOneOff := start(t, parent, "one-off")
-	stopOneOff()
-	stopOld()
-	if dir, _ := start(t, parent, "new"); dir != old {
-		t.Errorf("%s, want %s", dir, old)
+	for _, hosts := range [][]string{{"earlier", "old", "later", "new"}, {"shop", "shop", "shop", "shop"}} {
+		parent := t.TempDir()
+		_, stopEarlier := start(t, parent, hosts[0])
+		old, stopOld := start(t, parent, hosts[1])
+		_, stopLater := start(t, parent, hosts[2])
+		stopEarlier()
+		stopLater()
+		stopOld()
+		if dir, _ := start(t, parent, hosts[3]); dir != old {
+			t.Errorf("%v: %s, want %s", hosts, dir, old)
+		}
 	}
+}
+
+func TestANewContainerGetsTheDirectoryOfOneThatWasKilled(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		parent := t.TempDir()
+		_, stopRemoved := start(t, parent, "removed")
+		killed := &Claims{Host: "killed"}
+		old, err := killed.Claim(parent)
+		if err != nil {
+			t.Fatal(err)
+		}
+		go killed.Run(t.Context())
+		synctest.Sleep(time.Second)
+		stopRemoved()
+		synctest.Sleep(markInterval)
+		_ = killed.held[parent].Close()
+		if dir, _ := start(t, parent, "new"); dir != old {
+			t.Errorf("%s, want %s", dir, old)
+		}
+	})
 }
 
 func TestContainersWithOneHostNameGetDifferentDirectories(t *testing.T) {
