@@ -7,7 +7,7 @@
 #   VERSION    default: what version.sh prints
 set -eu
 cd "$(dirname "$0")/../.."
-nfpm="go run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.2"
+nfpm="go run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.1"
 sbom="go run github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0"
 
 REVISION=$(git rev-parse --short=7 HEAD)
