@@ -35,7 +35,7 @@ type captureOptions struct {
 	listen       func(name, address string) (net.Listener, error)
 	serve        func(*listener)       // serve starts a task that accepts connections.
 	stopServing  func(*proxy.Listener) // stopServing lets the requests in progress finish.
-	firstStart   time.Duration         // firstStart is what is left of appStartWait.
+	firstStart   time.Duration         // firstStart holds the rest of appStartWait.
 }
 
 // appStartWait is the time after which an address that serves without the app opens, although the app has never

@@ -47,6 +47,25 @@ func TestAParentLetsItsChildFinishBelowAnyWrapper(t *testing.T) {
 	}
 }
 
+func TestAProgramThatOutlivesItsShellGetsOneSignal(t *testing.T) {
+	t.Parallel()
+	slow := make(chan []string, 1)
+	r := start(t, `trap 'echo >>"$1/signals"' TERM; touch "$1/ready"; until test -e "$1/go"; do sleep 0.01; done`, func(o *process.Options) {
+		o.Command = append([]string{"sh", "-c", `"$@"; exit`, "sh"}, o.Command...)
+		o.Stop, o.OnSlowStop = 300*time.Millisecond, func(names []string) { slow <- names } // after many looks at it
+	})
+	r.await("starting running")
+	go r.Stop(context.Background())
+	<-slow
+	if err := os.WriteFile(filepath.Join(r.folder, "go"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	<-r.ended
+	if signals, err := os.ReadFile(filepath.Join(r.folder, "signals")); len(signals) != 1 {
+		t.Errorf("it has got %d signals: %v", len(signals), err)
+	}
+}
+
 // startSlowToStop runs a command that exits after the stop signal only when finish is called. slow receives what
 // is left after Options.Stop.
 func startSlowToStop(t *testing.T) (r *running, slow chan []string, finish func()) {

@@ -23,7 +23,7 @@ import (
 const (
 	ownerFile = "owner"
 	usedFile  = "used"
-	// markInterval is how old the mark of a sidecar can be when it is killed.
+	// markInterval limits the age of the mark that a killed sidecar leaves.
 	markInterval = 5 * time.Second
 )
 
