@@ -51,7 +51,7 @@ func TestLinksDoNotOpenAPrivateDirectory(t *testing.T) {
 }
 
 func TestAChangedAccessFileAppliesAtOnce(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	faketime.Test(t, func(t *testing.T) {
 		time.Sleep(100 * 365 * 24 * time.Hour) // fake time begins in 2000, and only the rules of older files are kept
 		dir := newDir(t, "data/a.txt=x")
@@ -69,7 +69,7 @@ func TestAChangedAccessFileAppliesAtOnce(t *testing.T) {
 }
 
 func TestABusyDirectoryIsLookedUpAgainAfterAMoment(t *testing.T) {
-	t.Parallel()
+	faketime.Parallel(t)
 	faketime.Test(t, func(t *testing.T) {
 		dir := newDir(t, "data/a.txt=x", "data/sub/a.txt=x")
 		s := NewSite(Options{Dir: dir})
