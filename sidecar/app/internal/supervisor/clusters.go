@@ -19,7 +19,7 @@ func (s *Supervisor) cluster() *upstream.Cluster {
 // backends returns the app as a backend of each cluster that has it.
 func (s *Supervisor) backends() iter.Seq2[*upstream.Cluster, *cluster.Backend] {
 	return func(yield func(*upstream.Cluster, *cluster.Backend) bool) {
-		for _, u := range slices.DeleteFunc(s.options.Clusters().InUse(), func(u *upstream.Cluster) bool { return !u.HasApp() }) {
+		for _, u := range s.options.Clusters().InUse() {
 			for _, b := range u.Backends() {
 				if u.IsApp(b) && !yield(u, b) {
 					return
@@ -37,10 +37,8 @@ func (s *Supervisor) Hold() {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for u, b := range s.backends() {
-		if s.last.State != process.Running && len(u.BesideApp()) > 0 {
-			u.SetState(b.Addr(), cluster.Down)
-		}
+	if s.last.State != process.Running {
+		s.yieldToOtherBackends()
 	}
 	isUsable := func(b *cluster.Backend) bool { return b.State() != cluster.Down }
 	for _, u := range s.options.Clusters().InUse() {
@@ -50,6 +48,15 @@ func (s *Supervisor) Hold() {
 		}
 		if p != nil || u.Pause() != nil {
 			u.SetPause(p)
+		}
+	}
+}
+
+// yieldToOtherBackends marks the app as down in each cluster that has further backends, so that those get its share.
+func (s *Supervisor) yieldToOtherBackends() {
+	for u, b := range s.backends() {
+		if len(u.BesideApp()) > 0 {
+			u.SetState(b.Addr(), cluster.Down)
 		}
 	}
 }

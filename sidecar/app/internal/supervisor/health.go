@@ -9,7 +9,7 @@ import (
 // setHealth sets the state of the app's backends, which get no health checks while it does not run.
 func (s *Supervisor) setHealth(state cluster.State) {
 	for u, b := range s.backends() {
-		if s.Running() || len(u.BesideApp()) == 0 { // otherwise Hold keeps it down
+		if s.Running() || len(u.BesideApp()) == 0 { // see yieldToOtherBackends
 			u.SetState(b.Addr(), state)
 		}
 	}
