@@ -13,7 +13,7 @@ host_folder=/var/cache/outrider-tests/host
 expand() {
 	for name in "$@"; do
 		case $name in
-		tests) echo apache2 axios boto3 cc chromium compose cpio curl docker express flask fusepy git got gunicorn h2 httpx ip iptables javac kernel mariadbd mke2fs nginx nock node npm php-fpm postgresql prometheus promtool pyflakes pytest python3 qemu-system-x86_64 redis-server request requests rpm sabre-dav slowhttptest systemd-analyze taskset tsc undici unshare varnishd wordpress ;;
+		tests) echo apache2 axios boto3 cc chromium compose cpio curl docker express flask fusepy git got gunicorn h2 httpx ip iptables javac kernel mariadbd mke2fs nginx nock node npm php-fpm postgresql prometheus promtool pyflakes pytest python3 qemu-system-x86_64 redis-server request requests rpm ruby sabre-dav slowhttptest systemd-analyze taskset tsc undici unshare varnishd wordpress ;;
 		bench) echo caddy cc h2load haproxy ip nginx nginx-stream njs php-fpm taskset unshare wrk ;;
 		cluster) echo cni containerd curl etcd flock ip iptables nsenter openssl unshare ;;
 		host) echo git mke2fs mmdebstrap qemu-system-x86_64 ;;

@@ -19,6 +19,8 @@ type Settings struct {
 	Before []string // the environment that the app would have otherwise, as NAME=value
 	Direct []string // further hosts that the app calls without the proxy
 
+	Clusters []config.Cluster // whose backends no_proxy must not hide
+
 	Module     string   // path of NodeModule, as the app sees it; "" = none
 	TrustStore string   // path of the trust store for Java, likewise
 	Command    []string // of the app, if it is known
@@ -38,7 +40,7 @@ func Variables(s Settings) []string {
 	}
 	bothCases("https_proxy", "http://"+s.Proxy)
 	direct := directHosts(s.Before, s.Direct)
-	bothCases("no_proxy", strings.Join(direct, ","))
+	bothCases("no_proxy", strings.Join(forRuby(direct, s.Clusters), ","))
 	all = append(all, javaVariables(s, direct)...)
 	if s.Module != "" {
 		all = append(all, nodeVariable+"="+nodeOptions(Lookup(s.Before, nodeVariable), s.Module))

@@ -13,10 +13,12 @@ import (
 	"outrider/sidecar/config"
 )
 
-const everyHost = "*"
+const (
+	everyHost = "*"
+	loopback6 = "::1" // without brackets, because Python's httpx fails on them
+)
 
-// loopbackHosts has no brackets around the IPv6 address, because Python's httpx fails on them.
-func loopbackHosts() []string { return []string{"localhost", "127.0.0.1", "::1"} }
+func loopbackHosts() []string { return []string{"localhost", "127.0.0.1", loopback6} }
 
 // platformHosts returns the hosts from which SDKs get their credentials, and the Kubernetes API.
 func platformHosts() []string {
@@ -70,7 +72,7 @@ func Warnings(c *config.Config, before []string) []string {
 		if cluster.Name == "app" || cluster.Discovered && hasListener(c, cluster.Name) {
 			continue
 		}
-		if why := hiddenByUser(cluster, before); why != "" {
+		if why := cmp.Or(hiddenByUser(cluster, before), hiddenFromRuby(c, cluster, before)); why != "" {
 			warnings = append(warnings, why)
 		} else if why := hiddenOnLoopback(cluster); why != "" && cluster.Intercept {
 			warnings = append(warnings, why)
@@ -86,7 +88,7 @@ func hasListener(c *config.Config, service string) bool {
 // Bypass returns the setting that lets the app's calls to a cluster bypass the outbound listener, and
 // what to do about it; "" if there is none.
 func Bypass(c *config.Config, cluster config.Cluster, before []string) string {
-	switch why := cmp.Or(hiddenByUser(cluster, before), hiddenOnLoopback(cluster)); {
+	switch why := cmp.Or(hiddenByUser(cluster, before), hiddenFromRuby(c, cluster, before), hiddenOnLoopback(cluster)); {
 	case why != "":
 		return why
 	case !c.Outbound.HTTP && cluster.TLS == nil:

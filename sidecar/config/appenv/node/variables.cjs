@@ -13,6 +13,7 @@ const { url, names } = recorded() || visible();
 const proxy = parseProxy(url);
 const noProxy = variable('no_proxy') || 'localhost,127.0.0.0/8,::1';
 const exempt = noProxy.toLowerCase().split(/[\s,]+/).filter(Boolean);
+if (exempt.includes('127.0.0.1')) exempt.push('::1'); // the sidecar leaves it out where Ruby would misread it
 const bundle = process.env.NODE_EXTRA_CA_CERTS;
 /** Clients fall back on these if the others are unset. npm gives its scripts the last one, from .npmrc. */
 const fallbacks = ['all_proxy', 'ALL_PROXY', ...(process.env.npm_execpath && process.env.npm_config_proxy ? ['npm_config_proxy'] : [])];
