@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,7 +14,7 @@ import (
 type gaps struct {
 	mu         sync.Mutex            // guards the fields below
 	unrecorded map[string]unrecorded // by the file of the cassette
-	otherPort  string                // the warning about the first call to the host of a cassette on another port
+	skipped    string                // the warning about the first call to the host of a cassette that could not use it
 }
 
 // unrecorded describes the requests that one cassette has neither played nor recorded.
@@ -36,20 +37,18 @@ func (g *gaps) addUnrecorded(file, request, reason string) {
 	g.unrecorded[file] = u
 }
 
-// addOtherPort implements outbound.Options.OnOtherPort.
-func (g *gaps) addOtherPort(cluster, host string) {
+// addSkipped implements outbound.Options.OnSkippedCassette.
+func (g *gaps) addSkipped(warning string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.otherPort == "" {
-		g.otherPort = fmt.Sprintf("the app has called %s, but the cassette of cluster %s is for another port; correct the URL, or add a cluster for it", host, cluster)
-	}
+	g.skipped = cmp.Or(g.skipped, warning)
 }
 
 func (g *gaps) warnings() (all []string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.otherPort != "" {
-		all = append(all, g.otherPort)
+	if g.skipped != "" {
+		all = append(all, g.skipped)
 	}
 	for _, file := range slices.Sorted(maps.Keys(g.unrecorded)) {
 		u := g.unrecorded[file]

@@ -18,7 +18,7 @@ func (a *App) prepareOutbound(c *config.Config, e *listeners, cs *upstream.Set) 
 	}
 	if a.calls == nil {
 		a.calls = outbound.New(outbound.Options{
-			Log: a.log, Environment: a.options.Environment, Resolver: a.options.Resolver, OnOtherPort: a.gaps.addOtherPort,
+			Log: a.log, Environment: a.options.Environment, Resolver: a.options.Resolver, OnSkippedCassette: a.gaps.addSkipped,
 			Certificate: a.setup.Certificate, Bundle: a.setup.Bundle,
 			OwnAddresses: a.ownAddresses, Forget: func(b *cluster.Backend) { a.proxy.Forget(b) },
 		})

@@ -1,6 +1,7 @@
 package app_test
 
 import (
+	"fmt"
 	"net/url"
 	"strings"
 	"testing"
@@ -41,6 +42,23 @@ func TestCallToTheHostOfACassetteOnAnotherPortCausesAWarning(t *testing.T) {
 	}
 	s.end()
 	s.log.await(t, "the app has called api.test:"+live.port(), "cassette of cluster api")
+}
+
+func TestACallThatWouldSkipItsCassetteIsRefused(t *testing.T) {
+	t.Parallel()
+	secure, plain, shared, mixed := newBackend(t, "secure").addr, newBackend(t, "plain").addr, newBackend(t, "shared").addr, newBackend(t, "mixed")
+	taped := func(name, backend, keys string) string {
+		return fmt.Sprintf("  %s: { backends: [%q], check: { type: off }, cassette: { file: %[1]s.har }, %[3]s }\n", name, backend, keys)
+	}
+	s := startOutbound(t, "", "clusters:\n"+taped("pay", "https://"+secure, "intercept: false")+taped("plain", plain, "intercept: false")+
+		taped("ann", shared, "")+taped("bob", shared, "")+taped("taped", mixed.addr, "")+unchecked("live", mixed))
+	expectText(t, s.dial().ask("CONNECT "+secure), "502", "cluster pay, which has `intercept: false`")
+	for host, want := range map[string]string{"pay:443": "502", "plain:443": "502", shared: "502", "pay:80": "200", plain: "200", mixed.addr: "200"} {
+		expectText(t, host+" gets "+s.dial().ask("CONNECT "+host), "gets "+want)
+	}
+	expectText(t, call(s.caller(), "http://"+shared), "502", "clusters ann and bob")
+	expectText(t, call(s.caller(), "http://ann/"), "200 shared")
+	s.log.await(t, "clusters ann and bob both have that backend")
 }
 
 func TestAnAssertionFailsIfATunnelMayHaveCarriedItsRequests(t *testing.T) {

@@ -65,3 +65,24 @@ func TestOnlyRecordingNeedsTheSecretVariables(t *testing.T) {
 		}
 	}
 }
+
+func TestACassetteThatNoRequestCanReachIsRefused(t *testing.T) {
+	const clusters = `clusters: { web: { backends: ["a:1"] }, pay: { backends: ["https://pay.example"], cassette: { file: a.har } } }` + "\n"
+	for keys, reachable := range map[string]bool{
+		"":                     false,
+		"default_cluster: web": false,
+		"app: { command: [pytest], address: '127.0.0.1:3000' }": false,
+		"listen: [{ address: ':1', cluster: web }]":             false,
+		"listen: [{ address: ':1', cluster: pay }]":             true,
+		"default_cluster: pay":                                  true,
+		"outbound: on":                                          true,
+		"dev: true":                                             true,
+		"admin: { overrides: true }":                            true,
+		"script: { file: outrider.yaml }":                       true,
+	} {
+		_, err := loadText(clusters + keys)
+		if (err == nil) != reachable || err != nil && !strings.Contains(err.Error(), "clusters.pay.cassette: no request can reach this cassette") {
+			t.Errorf("%q: %v", keys, err)
+		}
+	}
+}

@@ -32,7 +32,7 @@ func (u *validator) defaultCluster() {
 // missingBuiltinCluster reports that the built-in rule leads to a cluster that does not exist.
 func (u *validator) missingBuiltinCluster(example string) {
 	rule := fmt.Sprintf("the built-in rule sends /one/ to the cluster %q and everything else to %q", builtinOne, builtinTwo)
-	if u.reachesCluster() {
+	if slices.ContainsFunc(u.c.Clusters, u.canReach) {
 		u.note("clusters", "%s; requests for a cluster that does not exist get 404: write default_cluster, or a script", rule)
 		return
 	}
@@ -40,11 +40,13 @@ func (u *validator) missingBuiltinCluster(example string) {
 		"choose the cluster in a script (script.file), or write default_cluster: %s", rule, example))
 }
 
-// reachesCluster reports whether any request can reach a cluster without a script or a default cluster.
-func (u *validator) reachesCluster() bool {
+// canReach reports whether a request can reach a cluster. A script, an override and the forward proxy
+// can reach each one.
+func (u *validator) canReach(to Cluster) bool {
 	c := u.c
-	return c.Cluster(builtinOne) != nil || c.Outbound != nil || c.Admin.Overrides || c.Service != nil && len(c.Service.Calls) > 0 ||
-		slices.ContainsFunc(c.Listeners(), func(l Listener) bool { return l.Cluster != "" })
+	return c.Script.File != "" || c.Admin.Overrides || c.Outbound != nil ||
+		to.Name == c.DefaultCluster || to.Name == builtinOne || to.Discovered || to.Name == "app" && c.Service != nil ||
+		slices.ContainsFunc(c.Listeners(), func(l Listener) bool { return l.Cluster == to.Name })
 }
 
 // servesApp reports whether incoming requests are meant for the app although there are other clusters:

@@ -8,6 +8,7 @@ import (
 	"net/http/cgi"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -62,6 +63,16 @@ except OSError:
 		`ip link set lo up && "$0" run -- "$1" suite.py`, built("outrider"), python)
 	if got != "charged tea\ncharged cake\ncharged tea\nfailed\n" || service.charges.Load() != 2 {
 		t.Errorf("%d charges:\n%s", service.charges.Load(), got)
+	}
+}
+
+func TestAStrictRunFailsIfItsCassetteIsNotIntercepted(t *testing.T) {
+	p := newProject(t)
+	p.cluster("pay", "pay.example", "intercept: false, cassette: { file: pay.har, mode: play }")
+	p.configure(onlyClusters)
+	log, err := p.command(built("outrider"), "run", "--strict", "--", "sh", "-c", "curl https://pay.example/ || true").CombinedOutput()
+	if err == nil || !strings.Contains(string(log), "fails this run:\n  a call to https://pay.example") {
+		t.Errorf("%v\n%s", err, log)
 	}
 }
 
