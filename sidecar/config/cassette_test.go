@@ -24,11 +24,30 @@ func TestACassetteNeedsNoBackendsToPlay(t *testing.T) {
 	}
 }
 
-func TestCIChangesNoOtherMode(t *testing.T) {
-	for env, mode := range map[string]string{"CI=": "auto", "CI=0": "auto", "CI=false": "auto", "CI=False": "auto", "CI=true": "record"} {
+func TestAFalseCIChangesNoMode(t *testing.T) {
+	for env, mode := range map[string]string{"CI=": "auto", "CI=0": "auto", "CI=false": "auto", "CI=False": "auto", "CI=FALSE": "record"} {
 		loaded, err := loadText("clusters: { stripe: { backends: [\"a:1\"], cassette: { file: a.har, mode: "+mode+" } } }", env)
 		if got := valid(t, loaded, err).Cluster("stripe"); string(got.Cassette.Mode) != mode || got.Check.Type != CheckTCP {
 			t.Errorf("%s %s: %+v", mode, env, got.Cassette)
+		}
+	}
+}
+
+func TestInCIOnlyAVariableCanSetTheModeRecord(t *testing.T) {
+	const remedy = "OUTRIDER_CLUSTERS__MY_API__CASSETTE__MODE=record"
+	text := func(mode string) string {
+		return `clusters: { my-api: { backends: ["a:1"], cassette: { file: a.har, mode: "` + mode + `" } } }`
+	}
+	if _, err := loadText(text("record"), "CI=true"); err == nil || !strings.Contains(err.Error(), "clusters.my-api.cassette.mode: CI is set") || !strings.Contains(err.Error(), remedy) {
+		t.Errorf("record in the file: %v", err)
+	}
+	for variable, mode := range map[string]string{
+		remedy: "record", "MODE=record": "${MODE:-auto}", "OUTRIDER_CONFIG=" + text("record"): "auto",
+		"OUTRIDER_CLUSTERS__MY_API__CASSETTE={ file: a.har, mode: record }": "auto",
+	} {
+		loaded, err := loadText(text(mode), "CI=true", variable)
+		if got := valid(t, loaded, err).Cluster("my-api").Cassette.Mode; got != CassetteRecord {
+			t.Errorf("%s: the mode is %s", variable, got)
 		}
 	}
 }
