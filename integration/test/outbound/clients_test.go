@@ -46,6 +46,21 @@ func TestPythonRequestsIsRecordedAndPlayed(t *testing.T) {
 	p.recordAndPlay(catalog, python, source(t, "testdata/catalog.py"), p.withCatalog("requests.example"))
 }
 
+func TestHTTPXNeedsTheProxyInItsOwnTransport(t *testing.T) {
+	p := newProject(t)
+	p.stubbed("https://stub.example")
+	p.configure(onlyClusters)
+	got := p.run(python, "-c", `import httpx, os
+for proxy in None, httpx.Proxy(os.environ["https_proxy"]):
+    try:
+        print(httpx.Client(transport=httpx.HTTPTransport(retries=1, proxy=proxy)).get("https://stub.example/").text)
+    except httpx.ConnectError:
+        print("direct")`)
+	if got != "direct\nrecorded\n" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestASecondClientFailsInANetworkWithoutARouteOut(t *testing.T) {
 	p, service := newProject(t), new(payments)
 	p.recorded("isolated.example", service)

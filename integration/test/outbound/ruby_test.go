@@ -34,3 +34,14 @@ func TestRubyGetsTheCassetteOfAnAddressThatEndsInOne(t *testing.T) {
 		t.Errorf("got %q; calls to [::1] must stay direct", got)
 	}
 }
+
+func TestRubyNeedsTheProxyAsArgumentsWithoutHTTP(t *testing.T) {
+	p := newProject(t)
+	p.stubbed("https://stub.example")
+	p.configure(`outbound: { listen: "127.0.0.1:0", http: false }`)
+	got := p.run("ruby", "-rnet/http", "-e", `puts((Net::HTTP.get(URI("https://stub.example/")) rescue "direct"))
+		puts Net::HTTP.start("stub.example", 443, "127.0.0.1", URI(ENV["https_proxy"]).port, use_ssl: true) { |http| http.get("/").body }`)
+	if got != "direct\nrecorded\n" {
+		t.Errorf("got %q", got)
+	}
+}
