@@ -38,15 +38,17 @@ func TestAHeaderThatSelectsTheUserAndIsNotComparedIsReported(t *testing.T) {
 
 func TestASharedTokenDoesNotHideADifferentLogin(t *testing.T) {
 	t.Parallel()
-	var w warnings
-	api, o := accounts(new(int)), Options{File: filepath.Join(t.TempDir(), "a.har"), Warn: w.add}
+	var got *Response
+	api, o := accounts(new(int)), Options{File: filepath.Join(t.TempDir(), "a.har")}
 	for _, user := range []string{"ann", "bob"} {
 		run(t, o.in(Auto), func(c *Cassette) {
 			login := func(name string) string {
 				return strings.Split(string(api.send(t, c, get("/login/"+name)).Body), `"`)[3]
 			}
-			api.send(t, c, with(with(get("/me"), "X-App-Token", login("app")), "Authorization", "Bearer "+login(user)))
+			got = api.send(t, c, with(with(get("/me"), "X-App-Token", login("app")), "Authorization", "Bearer "+login(user)))
 		})
 	}
-	w.expect(t, "after a different login")
+	if !strings.Contains(string(got.Body), "after a login that this request does not have") {
+		t.Errorf("bob gets %s", got.Body)
+	}
 }

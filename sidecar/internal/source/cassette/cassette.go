@@ -11,9 +11,6 @@ import (
 	"time"
 )
 
-// MaxBody is the size of the largest response body that is recorded, in bytes.
-const MaxBody = 10 << 20
-
 // Mode selects what a cassette answers and what it records.
 type Mode string
 
@@ -41,6 +38,8 @@ type Options struct {
 	// Variables are secrets by their names. Requests that carry different ones have different callers, and
 	// the file has the names. Optional.
 	Variables map[string]string
+	// Memory may be shared with other cassettes, and limits their size. Optional.
+	Memory *Memory
 	// Warn receives a problem with the file while the cassette is in use. Optional.
 	Warn func(error)
 }
@@ -66,18 +65,15 @@ type Cassette struct {
 	warned    map[string]bool // see warnOnce
 	used      time.Time       // of the last request
 	fault     string          // the last problem given to Warn
+	written   int             // entries that this cassette has added to the file
 	next      time.Time       // when the file may be written again
-	later     *time.Timer     // writes it then; nil if nothing waits for that
+	later     *time.Timer     // see writeSoon; nil until it is needed
 }
 
 // Open reads the file. It need not exist, but it must be a HAR file if it does. The user of a
 // Cassette calls Flush at the end.
 func Open(o Options) (*Cassette, error) {
 	c := &Cassette{options: o, rules: newRules(o), replaced: map[*entry]bool{}, progress: newProgress(), warned: map[string]bool{}}
-	if o.Secrets != nil {
-		o.Secrets.addNames(o.Redact)
-	}
-	c.rules.addVariables()
 	if c.options.Warn == nil {
 		c.options.Warn = func(error) {}
 	}
@@ -112,7 +108,7 @@ func (c *Cassette) Unplayable() error {
 func (c *Cassette) Unsaved() (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.unsaved == nil {
+	if c.unsaved == nil || len(c.pending) == 0 {
 		return 0, nil
 	}
 	return len(c.pending), c.unsaved
@@ -168,19 +164,29 @@ type Event struct {
 }
 
 // known returns all entries. The caller holds mu.
-func (c *Cassette) known() []*entry {
-	all := slices.Clone(c.saved.entries)
+func (c *Cassette) known() (all []*entry) {
+	before := map[digest][]*entry{}
 	for _, e := range c.pending {
-		at := -1
-		if e.replaces != (digest{}) {
-			at = slices.IndexFunc(all, func(old *entry) bool { return old.digest == e.replaces })
-		}
-		if at < 0 {
-			at = len(all)
-		}
-		all = slices.Insert(all, at, e)
+		before[e.replaces] = append(before[e.replaces], e)
 	}
-	return slices.DeleteFunc(all, func(e *entry) bool { return c.replaced[e] })
+	placed := map[*entry]bool{}
+	var place func(*entry)
+	place = func(e *entry) {
+		if placed[e] {
+			return
+		}
+		placed[e] = true
+		for _, earlier := range before[e.digest] {
+			place(earlier)
+		}
+		if !c.replaced[e] {
+			all = append(all, e)
+		}
+	}
+	for _, e := range slices.Concat(c.saved.entries, c.pending) {
+		place(e)
+	}
+	return all
 }
 
 // arrange indexes the entries again. The caller holds mu.
@@ -188,44 +194,40 @@ func (c *Cassette) arrange() {
 	known := c.known()
 	c.index = newIndex(known)
 	for _, e := range known {
-		c.rules.vault.Use(e.key, e.credentials, e.issues)
+		c.rules.vault.Use(e.loginName(), e.credentials, e.issues)
 	}
+	c.options.Memory.use(c.options.File, c.index.size)
 }
 
-// add adds a recorded exchange, and writes the file now or soon.
+// add adds a recorded exchange, unless there is no room for it.
 func (c *Cassette) add(e *entry, l *lookup) error {
 	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err := c.checkRoom(e, l); err != nil {
+		return err
+	}
 	if c.options.Mode == Record {
-		if c.recordedBeforeRewind(e) {
-			c.mu.Unlock()
+		if c.recordedBeforeRewind(e, l) {
 			return nil
 		}
 		c.replaceEarlier(e, l)
 	}
 	c.keepOrder(e)
 	c.progress.add(e, l.caller())
-	c.rules.vault.Use(e.key, e.credentials, e.issues)
+	c.rules.vault.Use(e.loginName(), e.credentials, e.issues)
 	c.used = time.Now()
 	at := len(c.pending)
 	for at > 0 && c.pending[at-1].started.After(e.started) {
 		at--
 	}
 	c.pending = slices.Insert(c.pending, at, e)
-	if at == len(c.pending)-1 && e.replaces == (digest{}) {
-		c.index.add(e)
-	} else {
-		c.arrange()
+	c.index.insert(e)
+	for old := range c.replaced {
+		c.index.remove(old)
 	}
-	c.checkSeries(e, c.seriesFor(l))
-	wait := time.Until(c.next)
-	if wait > 0 && c.later == nil {
-		c.later = time.AfterFunc(wait, c.writeLate)
-	}
-	c.mu.Unlock()
-	if wait > 0 {
-		return nil
-	}
-	return c.Flush()
+	c.options.Memory.use(c.options.File, c.index.size)
+	c.checkSeries(e, l)
+	return nil
 }
 
 // keepOrder places e before the equal requests that began later and ended first. A client that leaves early

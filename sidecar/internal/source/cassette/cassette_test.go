@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"outrider/sidecar/internal/source/cassette/redact"
 )
 
 func open(t testing.TB, o Options) *Cassette {
@@ -61,7 +63,7 @@ func take(t testing.TB, c *Cassette, r *Request, header []Field, body string) {
 	t.Helper()
 	taking := c.Begin(r)
 	taking.Head(200, "OK", header, false)
-	taking.Body([]byte(body))
+	_ = taking.Body([]byte(body))
 	if err := taking.End(nil); err != nil {
 		t.Fatal(err)
 	}
@@ -81,6 +83,12 @@ func answer(t testing.TB, c *Cassette, r *Request) string {
 		return "unknown"
 	}
 	return string(found.Body)
+}
+
+// tokenOf returns the first value of the JSON object that answers a request.
+func tokenOf(t testing.TB, c *Cassette, r *Request) string {
+	t.Helper()
+	return strings.Split(answer(t, c, r), `"`)[3]
 }
 
 func contentOf(t testing.TB, c *Cassette) string {
@@ -119,13 +127,12 @@ func TestARecordedRequestIsKnownAtOnceAndAfterARestart(t *testing.T) {
 	}
 }
 
-func TestACompressedBodyIsReadableInTheFileAndPlayedAsItWasSent(t *testing.T) {
+func TestACompressedBodyIsInTheFileOnlyAsText(t *testing.T) {
 	c := open(t, Options{})
 	header := []Field{{"Content-Type", "application/json"}, {"Content-Encoding", "gzip"}}
-	sent := compressed(`{"name":"readable"}`)
-	recordAs(t, c, get("/"), header, sent)
-	if answer(t, c, get("/")) != sent || !strings.Contains(contentOf(t, c), `{\"name\":\"readable\"}`) {
-		t.Errorf("the file contains %s", contentOf(t, c))
+	recordAs(t, c, get("/"), header, compressed(`{"name":"readable"}`))
+	if file := contentOf(t, c); strings.Contains(file, "H4sI") || !strings.Contains(file, `{\"name\":\"readable\"}`) { // gzip in base64
+		t.Errorf("the file contains %s", file)
 	}
 	edited := strings.Replace(contentOf(t, c), "readable", "edited", 1)
 	if err := os.WriteFile(c.File(), []byte(edited), 0o600); err != nil {
@@ -140,7 +147,7 @@ func TestACredentialInACompressedBodyIsReplaced(t *testing.T) {
 	c := open(t, Options{})
 	recordAs(t, c, get("/"), []Field{{"Content-Type", "application/json"}, {"Content-Encoding", "gzip"}}, compressed(`{"access_token":"t0p-secret"}`))
 	plain, ok := decode("gzip", []byte(answer(t, c, get("/"))))
-	if !ok || string(plain) != `{"access_token":"REDACTED00000001"}` {
+	if !ok || redact.WithoutNumbers(string(plain)) != `{"access_token":"`+redact.Wildcard+`"}` {
 		t.Errorf("played %q", plain)
 	}
 	if text := contentOf(t, c); strings.Contains(text, "t0p-secret") || strings.Contains(text, "_compressed") {
@@ -251,7 +258,7 @@ func TestAFileThatWasDamagedIsReportedAndLeftAlone(t *testing.T) {
 	}
 	taking := c.Begin(get("/b"))
 	taking.Head(200, "", nil, false)
-	taking.Body([]byte("b"))
+	_ = taking.Body([]byte("b"))
 	if err := errors.Join(taking.End(nil), c.Flush()); err == nil || !strings.Contains(err.Error(), "not a HAR file") {
 		t.Errorf("recording into a damaged file: %v", err)
 	}
@@ -347,7 +354,7 @@ func TestALargeBodyIsNotRecorded(t *testing.T) {
 	taking.Head(200, "", nil, true)
 	part := make([]byte, MaxBody/2)
 	for i, want := range []bool{true, true, false} {
-		if taking.Body(part) != want {
+		if (taking.Body(part) == nil) != want {
 			t.Errorf("part %d of half of MaxBody: accepted is %v", i, !want)
 		}
 	}
@@ -357,7 +364,7 @@ func TestABodyInWhichCredentialsCannotBeFoundIsNotRecorded(t *testing.T) {
 	c := open(t, Options{})
 	taking := c.Begin(get("/"))
 	taking.Head(200, "", []Field{{"Content-Encoding", "br"}}, true)
-	taking.Body([]byte("?"))
+	_ = taking.Body([]byte("?"))
 	if err := taking.End(nil); err == nil || !strings.Contains(err.Error(), "Content-Encoding: br") || c.Len() != 0 {
 		t.Errorf("%v", err)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +19,25 @@ func (r *rules) line(q *question) string {
 		line += "?" + join(q.query)
 	}
 	return printable(line)
+}
+
+// shown returns a text for a message. It finds only whole secrets, so it has to come before a text is shortened.
+func (r *rules) shown(text string) string { return r.secrets.hidden.HideValues(text) }
+
+// shownQuestion returns a copy of a question for messages.
+func (r *rules) shownQuestion(q *question) *question {
+	pairs := func(all [][2]string) (shown [][2]string) {
+		for _, p := range all {
+			shown = append(shown, [2]string{r.shown(p[0]), r.shown(p[1])})
+		}
+		return shown
+	}
+	shown := *q
+	shown.path, shown.query, shown.headers, shown.body = r.shown(q.path), pairs(q.query), pairs(q.headers), r.shown(q.body)
+	if shown.body != q.body {
+		shown.json = nil // it still has the value, so the bodies are compared as text
+	}
+	return &shown
 }
 
 // maxShown limits a value in a message, in bytes.
@@ -183,13 +203,7 @@ func compareJSON(path string, now, recorded any) (all []string) {
 }
 
 func compareObjects(path string, now, recorded map[string]any) (all []string) {
-	keys := make([]string, 0, len(now)+len(recorded))
-	for key := range now {
-		keys = append(keys, key)
-	}
-	for key := range recorded {
-		keys = append(keys, key)
-	}
+	keys := slices.AppendSeq(slices.Collect(maps.Keys(now)), maps.Keys(recorded))
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {
 		at := strings.TrimPrefix(path+"."+key, ".")

@@ -12,8 +12,8 @@ import (
 
 const (
 	creatorName = "Outrider"
-	// formatVersion is in each entry, because a file keeps the entries of version 1, which have none.
-	formatVersion = 2
+	// formatVersion is in each entry, because a file keeps the entries of earlier versions. Those of version 1 have none.
+	formatVersion = 3
 )
 
 // The types below are the part of HAR 1.2 that is written (http://www.softwareishard.com/blog/har-12-spec/).
@@ -29,6 +29,7 @@ type harEntry struct {
 	Version   int         `json:"_outrider"`
 	Variables []string    `json:"_variables,omitempty"` // see caller.variables
 	Varies    bool        `json:"_varies,omitempty"`    // see entry.varies
+	Dummy     bool        `json:"_dummy,omitempty"`     // see entry.acceptsDummy
 	Abandoned bool        `json:"_abandoned,omitempty"` // see Recording.Abandon
 }
 
@@ -92,9 +93,6 @@ type content struct {
 	MimeType string `json:"mimeType"`
 	Text     string `json:"text"`
 	Encoding string `json:"encoding,omitempty"`
-	// Compressed is the body as it was sent, in base64, if it had a content coding. It does not
-	// count if the text was edited.
-	Compressed string `json:"_compressed,omitempty"`
 }
 
 // pack returns a body as a text of JSON, and its encoding.

@@ -46,7 +46,10 @@ func TestRequestsAreEqualIfTheyMeanTheSame(t *testing.T) {
 		"another query":                         {get("/?a=1"), get("/?a=2"), false, Options{}},
 		"a repeated parameter in another order": {get("/?a=1&a=2"), get("/?a=2&a=1"), false, Options{}},
 		"a token in the query":                  {get("/?access_token=a"), get("/?access_token=bcd"), true, Options{}},
-		"a key in the query":                    {get("/?key=AAA&q=1"), get("/?key=BB&q=1"), true, Options{}},
+		"a dummy for a key in the query":        {get("/?key=made-up-key-of-ann&q=1"), get("/?key=BB&q=1"), true, Options{}},
+		"a short key in the query":              {get("/?key=dark-mode"), get("/?key=new-cart"), false, Options{}},
+		"a short key that redact names":         {get("/?key=AAA"), get("/?key=BB"), true, Options{Redact: []string{"key"}}},
+		"true and false":                        {get("/?includeToken=true"), get("/?includeToken=false"), false, Options{}},
 		"a key in a form":                       {post("/", formType, "key=a"), post("/", formType, "key=b"), false, Options{}},
 		"a form":                                {post("/", formType, "a=1&b=2"), post("/", formType, "b=2&a=1"), true, Options{}},
 		"another form":                          {post("/", formType, "a=1&b=2"), post("/", formType, "b=1&a=2"), false, Options{}},
@@ -90,7 +93,7 @@ func TestRequestsAreEqualIfTheyMeanTheSame(t *testing.T) {
 	} {
 		recorded := open(t, c.o)
 		record(t, recorded, c.a, "known")
-		if got := answer(t, recorded, c.b) == "known"; got != c.want {
+		if got := answer(t, restarted(t, recorded), c.b) == "known"; got != c.want {
 			t.Errorf("%s: equal is %v", name, got)
 		}
 		if answer(t, recorded, c.a) != "known" {
@@ -111,7 +114,7 @@ func TestACredentialIsIgnoredWhereverItOccurs(t *testing.T) {
 	if strings.Contains(contentOf(t, c), "t0ken") {
 		t.Errorf("the file contains the token:\n%s", contentOf(t, c))
 	}
-	if answer(t, c, request("an0ther-t0ken-of-bob", "5")) != "known" || answer(t, c, request("t0ken-of-ann", "6")) == "known" {
+	if c = restarted(t, c); answer(t, c, request("an0ther-t0ken-of-bob", "5")) != "known" || answer(t, c, request("t0ken-of-ann", "6")) == "known" {
 		t.Error("the token matters, or the amount does not")
 	}
 }

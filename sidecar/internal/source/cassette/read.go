@@ -2,6 +2,7 @@ package cassette
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -17,6 +18,7 @@ type document struct {
 	entries []*entry
 	creator json.RawMessage // of an export; nil if a sidecar has created the file
 	around  []member        // other members of the log, such as its pages
+	stale   bool            // the file has a copy that its entry has dropped; see withoutStaleCopy
 }
 
 // member is a part of the log that is kept as it is.
@@ -40,16 +42,21 @@ func (e *FormatError) Error() string {
 // before.
 func (r *rules) parse(file string, from io.ReadSeeker, before []*entry) (document, error) {
 	p := parser{in: json.NewDecoder(textfile.NewReader(from)), before: make(map[digest]*entry, len(before))}
+	p.checkSize = func() error { return r.memory.checkFile(file, p.size) }
 	for _, e := range before {
 		p.before[e.digest] = e
 	}
 	if err := p.file(); err != nil {
+		if tooLarge := p.checkSize(); tooLarge != nil {
+			return document{}, tooLarge
+		}
 		return document{}, locate(file, from, int(p.offset), err)
 	}
 	own := p.creator == nil
 	for i, e := range p.entries {
 		if e.key == "" || e.problem != nil || e.own != own {
 			p.entries[i] = r.newEntry(e.text, own)
+			p.stale = p.stale || len(p.entries[i].text) < len(e.text)
 		}
 	}
 	return p.document, nil
@@ -61,6 +68,9 @@ type parser struct {
 	in     *json.Decoder
 	before map[digest]*entry
 	offset int64 // of the last object or list that was expected
+
+	size      int64 // weight of the entries so far
+	checkSize func() error
 }
 
 func (p *parser) file() error {
@@ -138,8 +148,8 @@ func (p *parser) entry() error {
 	if e == nil {
 		e = &entry{text: text}
 	}
-	p.entries = append(p.entries, e)
-	return err
+	p.entries, p.size = append(p.entries, e), p.size+weightOf(text)
+	return cmp.Or(err, p.checkSize())
 }
 
 // locate returns an error with its line and column. It reads the file again, because a decoder does

@@ -13,17 +13,18 @@ type progress struct {
 	recent   map[digest]bool // recorded since the last rewind or pause
 	answered map[digest]int  // played or recorded since the last rewind; a file may repeat an entry
 
-	callers map[digest]caller // the first that an entry has answered, with its real keys
-	claims  map[string]bool   // the requests and callers that have chosen the entries that they replace
-	claimed map[digest]string // those entries
+	callers  map[digest]caller   // the first that an entry has answered, with its real keys
+	standIns map[string][]string // the values that have taken the place of these placeholders; see fits
+	claims   map[string]bool     // the requests and callers that have chosen the entries that they replace
+	claimed  map[digest]string   // those entries
 }
 
 func newProgress() progress {
-	return progress{map[digest]bool{}, map[digest]bool{}, map[digest]int{}, map[digest]caller{}, map[string]bool{}, map[digest]string{}}
+	return progress{map[digest]bool{}, map[digest]bool{}, map[digest]int{}, map[digest]caller{}, map[string][]string{}, map[string]bool{}, map[digest]string{}}
 }
 
 func (p progress) clone() progress {
-	return progress{maps.Clone(p.recorded), maps.Clone(p.recent), maps.Clone(p.answered), map[digest]caller{}, maps.Clone(p.claims), maps.Clone(p.claimed)}
+	return progress{maps.Clone(p.recorded), maps.Clone(p.recent), maps.Clone(p.answered), map[digest]caller{}, maps.Clone(p.standIns), maps.Clone(p.claims), maps.Clone(p.claimed)}
 }
 
 func (p progress) add(e *entry, by caller) {
@@ -58,35 +59,41 @@ func (p progress) repeats(series []*entry) int {
 	return len(only(series, func(e *entry) bool { return p.recent[e.digest] }))
 }
 
-// seriesFor returns the entries that equal a request and suit it best. The caller holds mu.
+// seriesFor returns the entries that may answer a request and suit it best. The caller holds mu.
 func (c *Cassette) seriesFor(l *lookup) []*entry {
-	isVariant := func(e *entry) bool { return c.rules.otherVariant(e, l.request) == "" }
-	series := only(c.variantsFor(l), func(e *entry) bool { return e.answersAnyVariant() || isVariant(e) })
-	return prefer(prefer(series, isVariant), func(e *entry) bool { return len(c.rules.differing(e, l.request)) == 0 })
+	for series, as := range c.candidates(l) {
+		series = only(series, func(e *entry) bool { return e.isOlder() || c.otherCaller(e, l) == "" })
+		if series = c.rules.mostSuitable(series, as.traits, l); len(series) > 0 {
+			return prefer(series, func(e *entry) bool { return e.isOlder() || len(c.otherKeys(e, l)) == 0 })
+		}
+	}
+	return nil
 }
 
-// variantsFor is seriesFor without regard to Vary. The caller holds mu.
-func (c *Cassette) variantsFor(l *lookup) []*entry {
-	key, as := c.index.find(l)
-	if as == nil {
-		return nil
-	}
-	cached := l.request.cachedVersion()
-	series := only(c.index.series[key], func(e *entry) bool { return !e.notModified || e.cached == cached })
+// mostSuitable chooses among the entries that equal a request, which has these traits.
+func (r *rules) mostSuitable(series []*entry, traits []string, l *lookup) []*entry {
+	isVariant := func(e *entry) bool { return r.otherVariant(e, l.request) == "" }
+	series = r.preferCaller(preferTraits(preferPlayable(series, l.request.cachedVersion()), traits), l)
+	series = only(series, func(e *entry) bool { return e.answersAnyVariant() || isVariant(e) })
+	return prefer(prefer(series, isVariant), func(e *entry) bool { return len(r.differing(e, l.request)) == 0 })
+}
+
+// preferPlayable returns the entries that suit a client with this cached version.
+func preferPlayable(series []*entry, cached string) []*entry {
+	series = only(series, func(e *entry) bool { return !e.notModified || e.cached == cached })
 	if slices.ContainsFunc(series, func(e *entry) bool { return e.notModified }) {
 		series = only(series, func(e *entry) bool { return e.cached == cached })
 	}
 	series = prefer(series, func(e *entry) bool { return !e.foreign })
-	series = prefer(series, func(e *entry) bool {
+	return prefer(series, func(e *entry) bool {
 		return !errors.Is(e.problem, errNoResponse) && (cached != "" || !errors.Is(e.problem, errNotModified))
 	})
-	return c.rules.preferCaller(preferTraits(series, as), l)
 }
 
-func preferTraits(series []*entry, asked *question) []*entry {
+func preferTraits(series []*entry, asked []string) []*entry {
 	var traits []string
 	for _, e := range series {
-		if len(e.traits) > len(traits) && shared(e.traits, asked.traits) == len(e.traits) {
+		if len(e.traits) > len(traits) && shared(e.traits, asked) == len(e.traits) {
 			traits = e.traits
 		}
 	}

@@ -47,7 +47,7 @@ func TestModeRecordKeepsWhatEarlierTestsHaveRecorded(t *testing.T) {
 	expect(t, open(t, Options{File: c.File()}), get("/"), "1", "2", "3", "3")
 }
 
-func TestALoginPrefersItsOwnResponses(t *testing.T) {
+func TestALoginGetsOnlyItsOwnResponses(t *testing.T) {
 	me := func(token string) *Request { return with(get("/me"), "Authorization", "Bearer "+token) }
 	var w warnings
 	secrets := new(Secrets)
@@ -61,22 +61,24 @@ func TestALoginPrefersItsOwnResponses(t *testing.T) {
 	}
 	contentOf(t, login)
 	contentOf(t, api)
-	o := Options{File: api.File(), Secrets: new(Secrets), Warn: w.add}
-	open(t, Options{File: login.File(), Secrets: o.Secrets})
+	o := Options{File: api.File(), Mode: Play, Secrets: new(Secrets), Warn: w.add}
+	login = open(t, Options{File: login.File(), Secrets: o.Secrets})
+	as := func(user string) *Request { return me(tokenOf(t, login, get("/"+user))) }
 	api = open(t, o)
-	expect(t, api, me("REDACTED00000002"), "bob")
-	expect(t, api, me("REDACTED00000001"), "ann", "ann")
-	expect(t, open(t, o), me("dummy"), "ann", "bob")
-	w.expect(t)
-	expect(t, open(t, o), me("REDACTED00000003"), "ann")
-	w.expect(t, "after a different login")
+	expect(t, api, as("bob"), "bob")
+	expect(t, api, as("ann"), "ann", "ann")
+	for _, other := range []*Request{as("eve"), me("undefined")} {
+		expectError(t, open(t, o), other, "after a login that this request does not have; record this request too, or write ignore: [Authorization]")
+	}
+	expect(t, open(t, o), me("t0ken-of-ann"), "ann") // from the app's cache
 	o.Ignore = []string{"Authorization"}
-	expect(t, open(t, o), me("REDACTED00000001"), "ann", "bob")
+	expect(t, open(t, o), as("eve"), "ann", "bob")
+	w.expect(t)
 }
 
 func TestARedactedValueThatSelectsTheResponseIsReported(t *testing.T) {
 	for name, request := range map[string]func(string) *Request{
-		"key":         func(v string) *Request { return get("/?key=" + v) },
+		"appid":       func(v string) *Request { return get("/?appid=" + v) },
 		"card[token]": func(v string) *Request { return post("/", formType, "password=a&card[token]="+v) },
 		"pin":         func(v string) *Request { return post("/", jsonType, `{"a":{"pin":[`+v+`]}}`) },
 		"sellToken":   func(v string) *Request { return post("/", "text/xml", "<sellToken>"+v+"</sellToken>") },
@@ -135,7 +137,7 @@ func TestCardsOfVersion1PlayInOrderWithAWarning(t *testing.T) {
 	expect(t, c, get("/?token=tok_chargeDeclined"), "declined")
 }
 
-func TestARequestWithoutAuthorizationPrefersItsOwnResponses(t *testing.T) {
+func TestARequestWithoutAuthorizationGetsItsOwnResponses(t *testing.T) {
 	authorized := with(get("/me"), "Authorization", "Bearer key")
 	c := open(t, Options{Mode: Record})
 	take(t, c, authorized, nil, "ann")
@@ -147,11 +149,6 @@ func TestARequestWithoutAuthorizationPrefersItsOwnResponses(t *testing.T) {
 	expect(t, c, authorized, "ann", "ann")
 	expect(t, open(t, Options{File: c.File(), Ignore: []string{"Authorization"}}), authorized, "ann", "denied")
 
-	var w warnings
-	c = open(t, Options{Warn: w.add})
-	record(t, c, authorized, "ann")
-	expect(t, c, get("/me"), "ann")
-	w.expect(t, "with and without Authorization")
 }
 
 func TestEqualRequestsPlayInTheOrderInWhichTheyBegan(t *testing.T) {
@@ -162,7 +159,7 @@ func TestEqualRequestsPlayInTheOrderInWhichTheyBegan(t *testing.T) {
 		take(t, c, get("/job"), nil, "done")
 		contentOf(t, c)
 		first.Head(200, "OK", nil, false)
-		first.Body([]byte("queued"))
+		_ = first.Body([]byte("queued"))
 		if err := first.End(nil); err != nil {
 			t.Fatal(err)
 		}

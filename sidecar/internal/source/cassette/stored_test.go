@@ -152,3 +152,14 @@ func TestFieldsInLatin1KeepTheirBytes(t *testing.T) {
 		t.Errorf("%q, want %q", got, name)
 	}
 }
+
+func TestAMultipartFormWithoutItsTextIsNamedUnlessBodiesAreNotCompared(t *testing.T) {
+	t.Parallel()
+	o := Options{File: write(t, t.TempDir(), "a.har", `{"log": {"entries": [{"response": {"status": 200, "content": {"text": "saved"}},
+		"request": {"method": "POST", "url": "/upload", "postData": {"mimeType": "multipart/form-data", "params": [{"name": "title", "value": "cat"}]}}}]}}`)}
+	if err := open(t, o).Unplayable(); err == nil || !strings.Contains(err.Error(), "entry 1 (POST /upload): its multipart form") {
+		t.Errorf("got %v", err)
+	}
+	o.Match = []string{"method", "path"}
+	expect(t, open(t, o), post("/upload", "multipart/form-data; boundary=b", "--b--"), "saved")
+}

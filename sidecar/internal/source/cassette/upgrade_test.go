@@ -1,6 +1,7 @@
 package cassette
 
 import (
+	"encoding/base64"
 	"os"
 	"strings"
 	"testing"
@@ -104,4 +105,39 @@ func TestAPartlyReplacedKeyPlaysNextToAnotherKey(t *testing.T) {
 	record(t, c, request, "found")
 	earlier := strings.Replace(contentOf(t, c), " and ghp_", rest+" and ghp_", 1)
 	expect(t, open(t, Options{File: write(t, t.TempDir(), "a.har", earlier), Mode: Play}), request, "found")
+}
+
+func TestACompressedCopyPlaysWhileItEqualsTheTextAndIsDroppedAfterAnEdit(t *testing.T) {
+	t.Parallel()
+	sent := compressed("a secret")
+	sent = sent[:4] + "time" + sent[8:] // a header that the cassette would not write
+	copied := base64.StdEncoding.EncodeToString([]byte(sent))
+	file := func(body string) string {
+		return write(t, t.TempDir(), "a.har", `{"log": {"entries": [{"_outrider": 2, "request": {"method": "GET", "url": "/"}, "response": {"status": 200,
+			"headers": [{"name": "Content-Encoding", "value": "gzip"}], "content": {"text": "`+body+`", "_compressed": "`+copied+`"}}}]}}`)
+	}
+	for _, mode := range []Mode{Play, Auto} {
+		c := open(t, Options{File: file("a secret"), Mode: mode})
+		if expect(t, c, get("/"), sent); c.StaleCopies() != nil || !strings.Contains(contentOf(t, c), copied) {
+			t.Errorf("%s: an equal copy is not kept: %v", mode, c.StaleCopies())
+		}
+		c = open(t, Options{File: file("removed"), Mode: mode})
+		if c.StaleCopies() == nil || strings.Contains(contentOf(t, c), copied) != (mode == Play) {
+			t.Errorf("%s: %v, and the file has %s", mode, c.StaleCopies(), contentOf(t, c))
+		}
+		expect(t, restarted(t, c), get("/"), compressed("removed"))
+	}
+}
+
+func TestAnEntryWithATokenInItsPathPlaysAndIsReplaced(t *testing.T) {
+	t.Parallel()
+	target := "/bot123456:" + strings.Repeat("MadeUp7", 5)
+	c := open(t, Options{File: write(t, t.TempDir(), "a.har", `{"log": {"entries": [{"_outrider": 2, "request": {"method": "GET", "url": "`+target+`"},
+		"response": {"status": 200, "content": {"text": "old"}}}]}}`)})
+	expect(t, c, get(target), "old")
+	expect(t, c, get(target+"8"), "unknown")
+	c = open(t, c.options.in(Record))
+	if record(t, c, get(target), "new"); strings.Contains(contentOf(t, c), "MadeUp") {
+		t.Error(contentOf(t, c))
+	}
 }

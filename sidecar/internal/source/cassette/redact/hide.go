@@ -15,9 +15,9 @@ func (f Filter) Member(name, value string) string {
 	return f.value(of, value)
 }
 
-// Substitute replaces each spelling of the vault's values in a text.
-func (v *Vault) Substitute(text, with string) string {
-	return v.replaceAll(text, v.listedSpellings(), func(_, _ string) string { return with })
+// HideValues replaces each spelling of the vault's values in a text by that word.
+func (v *Vault) HideValues(text string) string {
+	return v.replaceAll(text, v.listedSpellings(), func(_, _ string) string { return mask })
 }
 
 type hider struct{ vault *Vault }
@@ -26,6 +26,6 @@ func (hider) named(string, bool) string { return mask }
 
 func (hider) token(string, bool) string { return mask }
 
-func (h hider) search(text string, _ bool) string { return h.vault.Substitute(text, mask) }
+func (h hider) search(text string, _ bool) string { return h.vault.HideValues(text) }
 
 func (h hider) spanning(text, _ string) string { return h.search(text, false) }

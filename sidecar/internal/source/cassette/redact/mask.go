@@ -14,9 +14,10 @@ type Masked struct {
 	Values       []string // credentials, found by their name or form
 	Placeholders []int    // numbers of the placeholders in other places
 	Named        []Named  // the values that have a name in a query or a body
+	Users        []string // the names in Basic authentication
 	Overwritten  bool     // there is a placeholder inside base64
 
-	local []string // those of Values that are replaced only where they were found
+	local []string // those items of Values that are replaced only where they were found
 }
 
 // Named is a credential with its name.

@@ -2,33 +2,31 @@ package redact
 
 import (
 	"encoding/base64"
+	"encoding/json"
+	"fmt"
 	"strings"
 )
 
-// Purpose says what placeholders are needed for.
-type Purpose uint8
+// Replace returns a filter that replaces credentials, and all values in the vault, by placeholders. Equal values
+// get the same number, and new ones the free numbers from first on. If first is 0, they get none.
+func (v *Vault) Replace(n Names, first int) Filter {
+	return Filter{names: n, by: numberer{vault: v, names: n, first: first, listed: v.listedSpellings()}}
+}
 
-// Values of Purpose.
-const (
-	ForLookup   Purpose = iota // nothing is written, so new values get no number
-	ForRequest                 // a request that is recorded
-	ForResponse                // a response that is recorded; the client may read the claims of its JWTs
-)
-
-// Replace returns a filter that replaces credentials, and all values in the vault, by placeholders.
-// Equal values get the same number.
-func (v *Vault) Replace(n Names, p Purpose) Filter {
-	return Filter{names: n, by: numberer{v, n, p, v.listedSpellings()}}
+// ReplaceInResponse is Replace for a response, whose client may read the claims of its JWTs.
+func (v *Vault) ReplaceInResponse(n Names, first int) Filter {
+	return Filter{names: n, by: numberer{vault: v, names: n, first: first, listed: v.listedSpellings(), keepsClaims: true}}
 }
 
 type numberer struct {
-	vault   *Vault
-	names   Names
-	purpose Purpose
-	listed  []string // see Vault.listed
+	vault       *Vault
+	names       Names
+	first       int
+	listed      []string // see Vault.listed
+	keepsClaims bool
 }
 
-func (n numberer) number(value string) int { return n.vault.number(value, n.purpose != ForLookup) }
+func (n numberer) number(value string) int { return n.vault.number(value, n.first) }
 
 func (n numberer) named(value string, sized bool) string {
 	switch {
@@ -49,12 +47,28 @@ func (n numberer) jwt(token string) string {
 	signature := numbered(textMark, n.number(token))
 	parts := strings.Split(token, ".")
 	claims := `{"redacted":true}`
-	if plain, err := base64.RawURLEncoding.DecodeString(parts[1]); err == nil && n.purpose == ForResponse && parts[2] != "" {
-		if clean, ok := n.vault.Replace(n.names, ForRequest).json(data, string(plain)); ok {
+	if plain, err := base64.RawURLEncoding.DecodeString(parts[1]); err == nil && n.keepsClaims && parts[2] != "" {
+		if clean, ok := n.vault.Replace(n.names, n.first).json(data, string(plain)); ok {
 			claims = clean
 		}
 	}
 	return parts[0] + "." + base64.RawURLEncoding.EncodeToString([]byte(claims)) + "." + signature
+}
+
+// StableClaims returns the claims of a JWT without those that change whenever it is signed; "" for another value.
+func StableClaims(token string) string {
+	if !wholeJWT().MatchString(token) {
+		return ""
+	}
+	var claims map[string]any
+	plain, _ := base64.RawURLEncoding.DecodeString(strings.Split(token, ".")[1]) // checked next
+	if json.Unmarshal(plain, &claims) != nil {
+		return ""
+	}
+	for _, name := range []string{"iat", "exp", "nbf", "jti", "nonce"} {
+		delete(claims, name)
+	}
+	return fmt.Sprint(claims)
 }
 
 func (n numberer) search(text string, sized bool) string {

@@ -11,6 +11,13 @@ const version1Mask = "xxxxxxxx"
 // Version1 returns the names by which version 1 has replaced values. They have fewer exceptions.
 func (n Names) Version1() Names {
 	n.version1 = true
+	return n.Version2()
+}
+
+// Version2 returns the names by which version 2 has replaced values: also true, false and a short key, but no
+// tokens in paths.
+func (n Names) Version2() Names {
+	n.version2 = true
 	return n
 }
 
@@ -34,7 +41,7 @@ func SplitVersion1(text string) (around []string, lengths []int) {
 
 // ReplaceOutsideBase64 is Replace for a lookup among the entries of releases that did not decode base64.
 func (v *Vault) ReplaceOutsideBase64(n Names) Filter {
-	return Filter{names: n, by: numberer{v, n, ForLookup, nil}}
+	return Filter{names: n, by: numberer{vault: v, names: n}}
 }
 
 // partlyReplacedToken begins a token of a GitHub app in which an earlier release has kept the rest of the JWT.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/base64"
 	"html"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -20,11 +21,13 @@ const (
 // Vault remembers secret values and the numbers of their placeholders, in memory only. The zero
 // value is empty. All methods may be called from any goroutine.
 type Vault struct {
-	mu        sync.RWMutex   // guards the fields below
-	numbers   map[string]int // by value
-	last      int            // the highest number in use
-	issued    map[int]string // the numbers that clients get from responses, with the request for each
-	carried   map[int]bool   // the numbers that recorded requests have
+	mu        sync.RWMutex    // guards the fields below
+	numbers   map[string]int  // by value
+	taken     map[int]bool    // the numbers in the files
+	held      map[int]bool    // the numbers that a value has or had
+	issued    map[int]string  // the numbers that clients get from responses, with the request for each
+	carried   map[int]bool    // the numbers that recorded requests have
+	seen      map[string]bool // the credentials that are not replaced everywhere
 	spellings map[string]spelling
 	lengths   map[string][]int // of the spellings, ascending, by their first bytes
 	begins    [256]bool        // first bytes of the spellings
@@ -92,11 +95,48 @@ func (v *Vault) Size() int {
 
 // Learn adds those values that are so unusual that they mean the same credential everywhere.
 func (v *Vault) Learn(found *Masked) {
+	local := slices.Clone(found.local)
 	for _, value := range found.Values {
-		if isUnusual(value) && !slices.Contains(found.local, value) {
+		switch at := slices.Index(local, value); {
+		case at >= 0:
+			local = slices.Delete(local, at, at+1)
+		case isUnusual(value):
 			v.add(value, len(value) >= unmistakable)
+			continue
 		}
+		v.see(value)
 	}
+}
+
+// LearnIfLong is Learn for a value whose name may also be that of an id.
+func (v *Vault) LearnIfLong(value string) {
+	if len(value) >= unmistakable {
+		v.Learn(&Masked{Values: []string{value}})
+	}
+}
+
+func (v *Vault) see(value string) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if !v.seen[value] {
+		put(&v.seen, strings.Clone(value), true)
+		v.size += len(value)
+	}
+}
+
+// put sets a key of a map that may be nil.
+func put[K comparable, V any](m *map[K]V, key K, value V) {
+	if *m == nil {
+		*m = map[K]V{}
+	}
+	(*m)[key] = value
+}
+
+// Knows reports whether a value was added, or has occurred as a credential.
+func (v *Vault) Knows(value string) bool {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	return v.seen[value] || v.spellings[value].value != ""
 }
 
 func isUnusual(value string) bool {
@@ -106,11 +146,13 @@ func isUnusual(value string) bool {
 	return isLong && !isName && !hasMark(value) && !IsVersion1(value)
 }
 
-// Reserve keeps new placeholders from getting this number or a lower one.
-func (v *Vault) Reserve(number int) {
+// Reserve keeps new placeholders from getting these numbers.
+func (v *Vault) Reserve(numbers []int) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.last = max(v.last, number)
+	for _, number := range numbers {
+		put(&v.taken, number, true)
+	}
 }
 
 // Use notes the placeholders that a recorded request carries, and those that clients get from its response.
@@ -118,14 +160,11 @@ func (v *Vault) Reserve(number int) {
 func (v *Vault) Use(request string, carried, issued []int) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.issued == nil {
-		v.issued, v.carried = map[int]string{}, map[int]bool{}
-	}
 	for _, number := range carried {
-		v.carried[number] = true
+		put(&v.carried, number, true)
 	}
 	for _, number := range issued {
-		v.issued[number] = request
+		put(&v.issued, number, request)
 	}
 }
 
@@ -150,17 +189,23 @@ func (v *Vault) Issuers(numbers []int) (requests []string) {
 
 // IsIssued reports whether a value, or a placeholder in it, comes from a recorded response.
 func (v *Vault) IsIssued(value string) bool {
-	return len(v.Issued(append(Placeholders(value), v.number(value, false)))) > 0
+	return len(v.Issued(append(Placeholders(value), v.number(value, 0)))) > 0
 }
 
 // Renumber replaces the numbers of values, except for those that a recording uses. It reports whether one
-// has changed.
-func (v *Vault) Renumber(replacements map[int]int) (changed bool) {
+// has changed. With exclusive, no value gets the number of another one, or one that a response issues.
+func (v *Vault) Renumber(replacements map[int]int, exclusive bool) (changed bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
+	maps.DeleteFunc(replacements, func(from, to int) bool {
+		return from == to || v.issued[from] != "" || v.carried[from] || exclusive && (v.issued[to] != "" || v.held[to])
+	})
+	if len(replacements) == 0 {
+		return false
+	}
 	for value, number := range v.numbers {
-		if to := replacements[number]; to != 0 && v.issued[number] == "" && !v.carried[number] {
-			v.numbers[value], changed = to, true
+		if to := replacements[number]; to != 0 {
+			v.numbers[value], v.held[to], changed = to, true, true
 		}
 	}
 	return changed
@@ -173,16 +218,16 @@ func (v *Vault) Issued(numbers []int) []int {
 	return slices.DeleteFunc(slices.Clone(numbers), func(number int) bool { return v.issued[number] == "" })
 }
 
-// number returns the number of a value. One that has none gets the next if assign is set, else 0.
-func (v *Vault) number(value string, assign bool) int {
+// number returns the number of a value. One that has none gets a free one from first on, unless that is 0.
+func (v *Vault) number(value string, first int) int {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.numbers[value] == 0 && assign {
-		if v.numbers == nil {
-			v.numbers = map[string]int{}
+	if v.numbers[value] == 0 && first != 0 {
+		for v.taken[first] || v.held[first] {
+			first = first%MaxNumber + 1
 		}
-		v.last++
-		v.numbers[strings.Clone(value)] = v.last
+		put(&v.numbers, strings.Clone(value), first)
+		put(&v.held, first, true)
 	}
 	return v.numbers[value]
 }
@@ -237,7 +282,7 @@ func (v *Vault) find(text string, encodings int) (all []occurrence) {
 func (v *Vault) next(text string, from int) (value string, start, end int) {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
-	for start = from; v.size > 0 && start+shortest <= len(text); start++ {
+	for start = from; len(v.spellings) > 0 && start+shortest <= len(text); start++ {
 		if !v.begins[text[start]] {
 			continue
 		}
