@@ -1,8 +1,12 @@
 package config
 
 import (
+	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 )
 
 func TestACassetteNeedsNoBackendsToPlay(t *testing.T) {
@@ -102,6 +106,20 @@ func TestACassetteThatNoRequestCanReachIsRefused(t *testing.T) {
 		_, err := loadText(clusters + keys)
 		if (err == nil) != reachable || err != nil && !strings.Contains(err.Error(), "clusters.pay.cassette: no request can reach this cassette") {
 			t.Errorf("%q: %v", keys, err)
+		}
+	}
+}
+
+func TestACassetteReplacesTheLongSecretsOfTheScriptAndPlaysWithShortOnes(t *testing.T) {
+	const text = `script: { file: route.js, secrets: [LONG, SHORT] }
+clusters: { one: { backends: ["a:1"], cassette: { file: a.har } }, two: { cassette: { file: b.har, mode: play } } }`
+	for ci, want := range map[string]string{"CI=0": "[LONG]", "CI=1": "[LONG SHORT]"} {
+		d := disk{files: fstest.MapFS{"outrider.yaml": {Data: []byte(text)}, "route.js": {}}}
+		loaded, err := Load(Source{Env: []string{ci, "LONG=made-up-and-16-b", "SHORT=made-up-15-byte"}, Files: d.access()})
+		for _, c := range valid(t, loaded, err).Clusters {
+			if got := fmt.Sprint(slices.Sorted(maps.Keys(c.Cassette.Variables))); got != want {
+				t.Errorf("%s: cluster %s has the variables %s, want %s", ci, c.Name, got, want)
+			}
 		}
 	}
 }
