@@ -40,6 +40,8 @@ type Options struct {
 	Variables map[string]string
 	// Memory may be shared with other cassettes, and limits their size. Optional.
 	Memory *Memory
+	// Before is the cassette that this one replaces. Optional.
+	Before *Cassette
 	// Warn receives a problem with the file while the cassette is in use. Optional.
 	Warn func(error)
 }
@@ -77,6 +79,9 @@ func Open(o Options) (*Cassette, error) {
 	if c.options.Warn == nil {
 		c.options.Warn = func(error) {}
 	}
+	if c.options.Before = nil; o.Before != nil && o.Before.File() == o.File {
+		c.follow(o.Before)
+	}
 	if err := c.read(); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -108,7 +113,7 @@ func (c *Cassette) Unplayable() error {
 func (c *Cassette) Unsaved() (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.unsaved == nil || len(c.pending) == 0 {
+	if c.unsaved == nil {
 		return 0, nil
 	}
 	return len(c.pending), c.unsaved
@@ -124,15 +129,17 @@ func (c *Cassette) Rewind() {
 	clear(c.progress.answered)
 }
 
-// Follow continues where another cassette has stopped, if that has the same file and mode. before
-// may be nil. It must be called before c is used.
-func (c *Cassette) Follow(before *Cassette) {
-	if before == nil || before.File() != c.File() || before.Mode() != c.Mode() {
-		return
-	}
+// follow takes over from the cassette that has used the same file before a reload. It shares the texts of its
+// entries, since two copies may not fit, and in the same mode it continues where that one has stopped.
+func (c *Cassette) follow(before *Cassette) {
 	before.mu.Lock()
 	defer before.mu.Unlock()
-	c.progress, c.used = before.progress.clone(), before.used
+	for _, e := range before.saved.entries {
+		c.saved.entries = append(c.saved.entries, &entry{text: e.text, digest: e.digest})
+	}
+	if before.Mode() == c.Mode() {
+		c.progress, c.used = before.progress.clone(), before.used
+	}
 }
 
 // Request is a request to the service.

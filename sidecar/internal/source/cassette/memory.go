@@ -2,7 +2,9 @@ package cassette
 
 import (
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 	"sync"
 )
 
@@ -38,6 +40,13 @@ func (m *Memory) use(file string, size int64) {
 		m.used = map[string]int64{}
 	}
 	m.used[file] = size
+}
+
+// Keep stops counting all files but these.
+func (m *Memory) Keep(files []string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	maps.DeleteFunc(m.used, func(file string, _ int64) bool { return !slices.Contains(files, file) })
 }
 
 // room returns how much of a share of the memory, in percent, the other cassettes leave to a file.

@@ -28,6 +28,10 @@ func TestCassettesStopRecordingBeforeTheyFillTheirMemory(t *testing.T) {
 	if err := exchange(second, get("/"), page); !strings.Contains(fmt.Sprint(err), want) {
 		t.Errorf("another cassette: %v", err)
 	}
+	memory.Keep([]string{second.File()})
+	if err := exchange(second, get("/"), page); err != nil {
+		t.Errorf("after the first cassette has left: %v", err)
+	}
 
 	full := Options{File: first.File(), Mode: Record, Memory: &Memory{Total: programSize + first.index.size + 100}}
 	played(t, open(t, full.in(Play)), get("/0"))
@@ -47,6 +51,17 @@ func TestAFullCassetteCanBeRecordedAgain(t *testing.T) {
 	c = open(t, Options{File: c.File(), Mode: Record, Memory: &Memory{Total: 17 << 20}})
 	if again, other := exchange(c, get("/0"), page), exchange(c, get("/new"), page); again != nil || other == nil {
 		t.Errorf("a known request: %v; a new one: %v", again, other)
+	}
+}
+
+func TestAReloadedCassetteHoldsNoSecondCopyOfItsEntries(t *testing.T) {
+	t.Parallel()
+	c := open(t, Options{})
+	record(t, c, get("/?at=1"), "known")
+	contentOf(t, c)
+	next := open(t, Options{File: c.File(), Before: c, Ignore: []string{"at"}})
+	if expect(t, next, get("/?at=2"), "known"); &next.saved.entries[0].text[0] != &c.saved.entries[0].text[0] {
+		t.Error("the text was copied")
 	}
 }
 
