@@ -201,7 +201,7 @@ func (c *Cassette) arrange() {
 	known := c.known()
 	c.index = newIndex(known)
 	for _, e := range known {
-		c.rules.vault.Use(e.loginName(), e.credentials, e.issues)
+		c.rules.secrets.use(e)
 	}
 	c.options.Memory.use(c.options.File, c.index.size)
 }
@@ -221,7 +221,7 @@ func (c *Cassette) add(e *entry, l *lookup) error {
 	}
 	c.keepOrder(e)
 	c.progress.add(e, l.caller())
-	c.rules.vault.Use(e.loginName(), e.credentials, e.issues)
+	c.rules.secrets.use(e)
 	c.used = time.Now()
 	at := len(c.pending)
 	for at > 0 && c.pending[at-1].started.After(e.started) {

@@ -58,14 +58,22 @@ func (c *Cassette) otherVariable(e *entry, l *lookup) (how, name string) {
 }
 
 func (r *rules) otherLogin(e *entry, l *lookup) (how, name string) {
-	recorded, sent := r.loginOf(e), l.login()
-	if isLogin := len(e.issues) > 0 && !isRead(e.summary.method); len(recorded) == 0 && len(sent) > 0 && !isLogin {
+	usersOf := func(numbers ...int) (users []string) {
+		for _, number := range numbers {
+			if user := r.secrets.logins.user(number, e.hasKey(isKeyField)); user != "" {
+				users = append(users, user)
+			}
+		}
+		return users
+	}
+	recorded, sent := r.loginOf(e), usersOf(l.login()...)
+	if len(sent) > 0 && len(usersOf(recorded...)) == 0 && !e.logsIn() {
 		if at := slices.IndexFunc(l.caller().keys, func(key redact.Named) bool { return r.vault.IsIssued(key.Value) }); at >= 0 {
 			return "without a login", l.caller().keys[at].Name
 		}
 	}
 	for _, number := range recorded {
-		if slices.Contains(sent, number) || shared(r.vault.Issuers([]int{number}), r.vault.Issuers(sent)) > 0 {
+		if user := usersOf(number); shared(user, sent) == len(user) {
 			continue
 		}
 		at := slices.IndexFunc(e.keys, func(key redact.Named) bool { return slices.Contains(redact.Placeholders(key.Value), number) })
@@ -92,7 +100,7 @@ func (c *Cassette) otherKey(e *entry, l *lookup) (how, name string) {
 	for _, key := range c.otherKeys(e, l) {
 		// A placeholder of digits cannot be told from a key. A cookie may be random, which only a recording can afford.
 		if strings.Trim(key.Value, "0123456789") != "" && (key.Name != "Cookie" || c.progress.hasRecorded(e)) {
-			return "for another value of " + printable(key.Name) + ", which this run has sent before", key.Name
+			return "for one key, and has answered another value of " + printable(key.Name) + " earlier in this run, so one caller must send one value, also as a dummy", key.Name
 		}
 	}
 	return "", ""

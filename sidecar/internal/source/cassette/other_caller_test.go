@@ -132,3 +132,26 @@ func TestARequestIsFoundBesideAnEqualOneThatHasNoPlaceholder(t *testing.T) {
 	expect(t, c, loggedIn(account, "/users/"+account), "private")
 	expect(t, c, get("/users/"+account), "public")
 }
+
+func TestAMissingKeyInAQueryNamesTheRemedy(t *testing.T) {
+	t.Parallel()
+	c := open(t, Options{})
+	record(t, c, get("/?api_key=made-up"), "found")
+	contentOf(t, c)
+	for _, target := range []string{"/", "/?api_key="} {
+		expectError(t, open(t, c.options.in(Play)), get(target), "give it a dummy, or write ignore: [api_key]")
+		expect(t, open(t, Options{File: c.File(), Ignore: []string{"api_key"}}), get(target), "found")
+	}
+}
+
+func TestJWTsOfDifferentUsersCauseAWarningInALaterRun(t *testing.T) {
+	t.Parallel()
+	var w warnings
+	me := func(user string) *Request { return with(get("/me"), "Authorization", "Bearer "+jwtOf(user, 1)) }
+	c := open(t, Options{})
+	record(t, c, me("ann"), "ann")
+	record(t, c, me("bob"), "bob")
+	contentOf(t, c)
+	played(t, open(t, Options{File: c.File(), Warn: w.add}), me("bob"))
+	w.expect(t, "different values of Authorization")
+}

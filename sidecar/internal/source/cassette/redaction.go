@@ -22,7 +22,7 @@ func (r *Recording) redacted(plain []byte) (*Request, *Response) {
 	vault.Learn(&found)
 	for _, f := range sent.Header {
 		if names.EndsLikeKey(f.Name) {
-			vault.LearnIfLong(f.Value)
+			vault.LearnUnlessID(f.Value)
 		}
 	}
 

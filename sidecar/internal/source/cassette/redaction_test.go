@@ -82,6 +82,15 @@ func TestAHeaderInVaryTellsRequestsApartAlthoughItEndsInKey(t *testing.T) {
 	expect(t, c, tenant("bob"), "bob")
 }
 
+func TestAnIDInAHeaderThatEndsInKeyStaysInTheResponse(t *testing.T) {
+	t.Parallel()
+	for _, id := range []string{"marketing-website-prod", "shop2027"} {
+		c, request := open(t, Options{}), with(get("/"), "X-Project-Key", id)
+		record(t, c, request, id)
+		expect(t, restarted(t, c), request, id)
+	}
+}
+
 func TestTrueAndFalseAreNoCredentials(t *testing.T) {
 	t.Parallel()
 	const body = `{"hasPassword":"False"}`
@@ -101,7 +110,8 @@ func TestCompressedBytesThatAClientMayCheckCauseAWarning(t *testing.T) {
 	w.expect(t)
 	recordAs(t, c, get("/unasked"), []Field{coding}, body)
 	recordAs(t, c, asking("/object"), []Field{coding, {"ETag", fmt.Sprintf(`"%x"`, md5.Sum([]byte(body)))}, {"Content-MD5", "1"}}, body)
-	w.expect(t, "GET /unasked has a compressed response", "GET /object has a compressed response")
+	recordAs(t, c, asking("/a.tgz"), []Field{coding}, body)
+	w.expect(t, "GET /unasked has a compressed response", "GET /object has a compressed response", "GET /a.tgz has a compressed response")
 	same(t, fmt.Sprint(played(t, c, asking("/object")).Header), fmt.Sprint([]Field{coding}))
 }
 

@@ -55,9 +55,10 @@ func (n numberer) jwt(token string) string {
 	return parts[0] + "." + base64.RawURLEncoding.EncodeToString([]byte(claims)) + "." + signature
 }
 
-// StableClaims returns the claims of a JWT without those that change whenever it is signed; "" for another value.
+// StableClaims returns the claims of a JWT without those that change whenever it is signed; "" for a placeholder
+// or another value.
 func StableClaims(token string) string {
-	if !wholeJWT().MatchString(token) {
+	if !wholeJWT().MatchString(token) || hasMark(token) {
 		return ""
 	}
 	var claims map[string]any
@@ -65,7 +66,7 @@ func StableClaims(token string) string {
 	if json.Unmarshal(plain, &claims) != nil {
 		return ""
 	}
-	for _, name := range []string{"iat", "exp", "nbf", "jti", "nonce"} {
+	for _, name := range []string{"iat", "exp", "nbf", "auth_time", "jti", "nonce", "sid", "request_id"} {
 		delete(claims, name)
 	}
 	return fmt.Sprint(claims)

@@ -108,9 +108,9 @@ func (v *Vault) Learn(found *Masked) {
 	}
 }
 
-// LearnIfLong is Learn for a value whose name may also be that of an id.
-func (v *Vault) LearnIfLong(value string) {
-	if len(value) >= unmistakable {
+// LearnUnlessID is Learn for a value whose name may also be that of an id, which is short or consists of words.
+func (v *Vault) LearnUnlessID(value string) {
+	if len(value) >= unmistakable && !words().MatchString(value) {
 		v.Learn(&Masked{Values: []string{value}})
 	}
 }
