@@ -213,10 +213,10 @@ func (c *Cassette) add(e *entry, l *lookup) error {
 	if err := c.checkRoom(e, l); err != nil {
 		return err
 	}
+	if c.recordedBeforeRewind(e, l) {
+		return nil
+	}
 	if c.options.Mode == Record {
-		if c.recordedBeforeRewind(e, l) {
-			return nil
-		}
 		c.replaceEarlier(e, l)
 	}
 	c.keepOrder(e)

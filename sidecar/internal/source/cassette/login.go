@@ -1,6 +1,7 @@
 package cassette
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,13 +16,14 @@ import (
 // rotated cookie. It may be used from any goroutine, and its zero value is empty.
 type logins struct {
 	mu      sync.Mutex // guards the fields below
-	origins map[int]origin
+	origins map[int]*origin
 	users   map[int][]string // the results of stepsTo since the last change
 }
 
 // origin says where a credential comes from.
 type origin struct {
 	steps   []string // see entry.step; none for a renewal, or for the cookie of an anonymous visitor
+	adopted bool     // a later login has kept this cookie
 	parents []int    // the credentials that its request has carried
 }
 
@@ -37,27 +39,41 @@ var (
 func (ls *logins) add(e *entry) {
 	ls.mu.Lock()
 	defer ls.mu.Unlock()
-	if ls.origins == nil {
-		ls.origins = map[int]origin{}
-	}
-	note := func(number int, step string, parents []int) {
-		o := ls.origins[number]
-		if step != "" && !slices.Contains(o.steps, step) {
-			o.steps = append(o.steps, step)
-		}
-		if parents != nil {
-			o.parents = parents
-		}
-		ls.origins[number], ls.users = o, nil
-	}
 	for _, number := range e.issues {
-		note(number, e.step(number), e.credentials)
+		ls.addStep(number, e.step(number)).parents = e.credentials
 	}
 	if len(e.issues) == 0 && e.logsIn() && !e.refused() && e.hasKey(isPassword) { // the session keeps its cookie
 		for _, number := range e.credentials {
-			note(number, e.loginName(), nil)
+			ls.addStep(number, e.loginName()).adopted = true
 		}
 	}
+}
+
+// addStep adds a step, unless it is empty, and returns the origin of the credential. The caller holds mu.
+func (ls *logins) addStep(number int, step string) *origin {
+	if ls.origins == nil {
+		ls.origins = map[int]*origin{}
+	}
+	o := cmp.Or(ls.origins[number], new(origin))
+	if step != "" && !slices.Contains(o.steps, step) {
+		o.steps = append(o.steps, step)
+	}
+	ls.origins[number], ls.users = o, nil
+	return o
+}
+
+func (ls *logins) isAdopted(number int) bool {
+	ls.mu.Lock()
+	defer ls.mu.Unlock()
+	return ls.origins[number] != nil && ls.origins[number].adopted
+}
+
+// repeatsLogin reports whether the request of an entry goes to the service again after a rewind. This run may still
+// record new requests, which need a real credential. A cookie that a login has adopted would stand for two users then.
+// The caller holds mu.
+func (c *Cassette) repeatsLogin(e *entry) bool {
+	return c.progress.hasRecorded(e) && (e.looksLikeLogin() || isRead(e.summary.method)) && c.rules.vault.IsCarried(e.issues) &&
+		!slices.ContainsFunc(e.issues, c.rules.secrets.logins.isAdopted)
 }
 
 // user returns a text that the credentials of one user share; "" for an anonymous cookie. hasKey says that the
@@ -73,7 +89,7 @@ func (ls *logins) user(number int, hasKey bool) string {
 
 // stepsTo returns the sorted steps that have led to a credential. The caller holds mu.
 func (ls *logins) stepsTo(number int) []string {
-	if steps, known := ls.users[number]; known {
+	if steps, known := ls.users[number]; known || ls.origins[number] == nil {
 		return steps
 	}
 	ls.users[number] = nil // recording again can close a circle

@@ -98,3 +98,25 @@ func TestARefreshedTokenStaysThatOfItsUser(t *testing.T) {
 	expect(t, c, admin(ann), "admin")
 	expectError(t, c, admin(tokenOf(t, c, refresh(bob))), "after a login that this request does not have")
 }
+
+func TestAFirstRunWithRewindsLogsInAgainToRecordNewRequests(t *testing.T) {
+	t.Parallel()
+	api, o := sessions(true), Options{File: filepath.Join(t.TempDir(), "a.har"), Warn: func(err error) { t.Error(err) }}
+	for _, mode := range []Mode{Auto, Play} {
+		run(t, o.in(mode), func(c *Cassette) {
+			for _, test := range [][2]string{{"ann", "/a"}, {"bob", "/a"}, {"ann", "/b"}} {
+				c.Rewind()
+				same(t, api.browse(t, c, nil, "/", test[0], test[1]), test[1]+" of "+test[0])
+			}
+			same(t, fmt.Sprint(c.Len()), "6")
+		})
+	}
+}
+
+func TestTwoUsersDoNotShareACookieThatALoginKeeps(t *testing.T) {
+	t.Parallel()
+	api, c := sessions(false), open(t, Options{})
+	api.browse(t, c, nil, "/", "ann", "/admin")
+	c.Rewind()
+	same(t, api.browse(t, c, nil, "/", "bob", "/admin"), "missed")
+}
