@@ -120,3 +120,11 @@ func TestTwoUsersDoNotShareACookieThatALoginKeeps(t *testing.T) {
 	c.Rewind()
 	same(t, api.browse(t, c, nil, "/", "bob", "/admin"), "missed")
 }
+
+func TestAPasswordThatAResponseShowsIsNoLogin(t *testing.T) {
+	t.Parallel()
+	c := open(t, Options{})
+	record(t, c, get("/users"), `{"password":"tea"}`)
+	record(t, c, post("/login", formType, "password=tea"), "welcome")
+	expect(t, restarted(t, c), post("/login", formType, "password=tea"), "welcome")
+}

@@ -88,10 +88,10 @@ func (r *rules) otherLogin(e *entry, l *lookup) (how, name string) {
 }
 
 // knowsByItself reports whether a request may have the real value of a key that a response has issued, such as
-// a permanent API key or a token from the app's cache.
+// a password, a permanent API key or a token from the app's cache.
 func (r *rules) knowsByItself(e *entry, recorded redact.Named, l *lookup) bool {
 	return slices.ContainsFunc(r.fixed(l.caller().keys), func(key redact.Named) bool {
-		return key.Name == recorded.Name && (e.started.IsZero() && redact.MayBecome(key.Value, redact.Sizes(recorded.Value)) ||
+		return key.Name == recorded.Name && (isPassword(key.Name) || e.started.IsZero() && redact.MayBecome(key.Value, redact.Sizes(recorded.Value)) ||
 			slices.ContainsFunc(e.variables, func(name string) bool { return r.variables[name] == key.Value }))
 	})
 }

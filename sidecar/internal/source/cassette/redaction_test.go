@@ -150,3 +150,17 @@ func TestRecordingAgainKeepsThePlaceholdersWhateverTheSecretsAre(t *testing.T) {
 		}
 	}
 }
+
+func TestAKeyDoesNotInheritTheNumberOfAnotherKeyInTheRun(t *testing.T) {
+	t.Parallel()
+	send := func(c *Cassette, path, key string) { take(t, c, with(get(path), "X-Api-Key", key), nil, "") }
+	c := open(t, Options{Mode: Record})
+	send(c, "/a", "key-of-ann")
+	send(c, "/b", "key-of-ann")
+	c = restarted(t, c)
+	send(c, "/a", "key-of-ann")
+	send(c, "/b", "key-of-bob")
+	if numbers := redact.Placeholders(contentOf(t, c)); len(numbers) != 2 || numbers[0] == numbers[1] {
+		t.Errorf("two keys have the numbers %v", numbers)
+	}
+}
