@@ -220,7 +220,8 @@ func (c *Cassette) add(e *entry, l *lookup) error {
 		c.replaceEarlier(e, l)
 	}
 	c.keepOrder(e)
-	c.progress.add(e, l.caller())
+	c.progress.add(e)
+	c.bind(e, l)
 	c.rules.secrets.use(e)
 	c.used = time.Now()
 	at := len(c.pending)

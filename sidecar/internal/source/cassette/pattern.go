@@ -10,7 +10,7 @@ import (
 )
 
 // A placeholder that has no name, such as one in a path, stands for its value, which the file does not have. So a
-// request must have a known credential in that place. In two cases the sidecar cannot know it, and the first
+// request must have a known credential in that place, and the same one throughout a run. In two cases the sidecar cannot know it, and the first
 // value of the run takes the place: CI has a dummy for a key, or the client knows by itself what a response has issued.
 
 // fits reports whether a request equals that of an entry, with other values in place of those placeholders.
@@ -25,36 +25,57 @@ func (c *Cassette) fits(e *entry, l *lookup) bool {
 	if !matches || len(unknown) == 0 {
 		return matches
 	}
-	if first, isBound := c.progress.standIns[fmt.Sprint(e.carries)]; isBound {
-		return slices.Equal(first, unknown)
-	}
 	if issued {
 		return e.mayHaveHad(unknown)
 	}
 	return e.acceptsDummy && c.options.Mode == Play && !strings.ContainsAny(strings.Join(unknown, ""), `/"&`)
 }
 
-// bind notes who has got the response of an entry, and with which values. The caller holds mu.
+// bind notes the first caller of an entry, and the values that take the place of its placeholders. The caller of
+// this method holds mu.
 func (c *Cassette) bind(e *entry, l *lookup) {
 	if _, known := c.progress.callers[e.digest]; !known {
 		c.progress.callers[e.digest] = l.caller()
 	}
-	if len(e.carries) == 0 || e.isOlder() {
+	if len(e.carries) == 0 || e.isOlder() || len(l.asSent().masked.Placeholders) > 0 {
 		return
 	}
-	if unknown, _ := c.rules.unknownValues(e, l); len(unknown) > 0 || !c.index.issuesAll(e.carries) {
-		if _, isBound := c.progress.standIns[fmt.Sprint(e.carries)]; !isBound {
-			c.progress.standIns[fmt.Sprint(e.carries)] = cloneAll(unknown)
-		}
+	if values, matches := e.valuesIn(l); matches && c.progress.standIns[fmt.Sprint(e.carries)] == nil {
+		c.progress.standIns[fmt.Sprint(e.carries)] = cloneAll(decodeAll(values))
 	}
+}
+
+// hasOtherValues reports whether the placeholders of an entry stand for other values than those of a request.
+// The caller holds mu.
+func (c *Cassette) hasOtherValues(e *entry, l *lookup) bool {
+	first := c.progress.standIns[fmt.Sprint(e.carries)]
+	if first == nil {
+		return false
+	}
+	values, matches := e.valuesIn(l)
+	return matches && !slices.Contains(values, redact.Wildcard) && !slices.Equal(first, decodeAll(values))
+}
+
+// valuesIn is match for a request, which may have a dummy for a long key in its query.
+func (e *entry) valuesIn(l *lookup) (values []string, matches bool) {
+	if values, matches = e.match(l.asSent().text, true); matches {
+		return values, true
+	}
+	return e.match(l.asVersion2().text, true)
+}
+
+// decodeAll removes the escapes of paths, queries and JSON, in place.
+func decodeAll(values []string) []string {
+	for i, value := range values {
+		values[i] = strings.ReplaceAll(slices.MinFunc(readingsOf(value), func(a, b string) int { return len(a) - len(b) }), "+", " ")
+	}
+	return values
 }
 
 // unknownValues returns the values that a request has in place of the placeholders of an entry, and that are no
 // credentials. It returns false if the request differs elsewhere.
 func (r *rules) unknownValues(e *entry, l *lookup) (unknown []string, matches bool) {
-	if unknown, matches = e.match(l.asSent().text, true); !matches {
-		unknown, matches = e.match(l.asVersion2().text, true)
-	}
+	unknown, matches = e.valuesIn(l)
 	isKnown := func(value string) bool {
 		return value == redact.Wildcard || r.vault.Knows(value) || slices.Contains(l.credentials.Values, value) || slices.Contains(l.credentials.Users, value)
 	}

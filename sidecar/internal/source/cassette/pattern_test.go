@@ -80,3 +80,15 @@ func TestAStubStillAnswersEveryShortKey(t *testing.T) {
 		expect(t, c, with(get(target), "Authorization", "any"), "stub")
 	}
 }
+
+func TestAPlaceholderDoesNotStandForAnotherCredentialOfTheRun(t *testing.T) {
+	t.Parallel()
+	const other = "another-long-account"
+	c := open(t, Options{})
+	record(t, c, loggedIn(account, "/users/"+account), "own")
+	for _, c := range []*Cassette{c, restarted(t, c)} {
+		expect(t, c, loggedIn(other, "/"), "unknown")
+		expect(t, c, loggedIn(account, "/users/"+account), "own")
+		expect(t, c, loggedIn(account, "/users/"+other), "unknown")
+	}
+}

@@ -14,7 +14,7 @@ type progress struct {
 	answered map[digest]int  // played or recorded since the last rewind; a file may repeat an entry
 
 	callers  map[digest]caller   // the first that an entry has answered, with its real keys
-	standIns map[string][]string // the values that have taken the place of these placeholders; see fits
+	standIns map[string][]string // the values that have taken the place of these placeholders; see bind
 	claims   map[string]bool     // the requests and callers that have chosen the entries that they replace
 	claimed  map[digest]string   // those entries
 }
@@ -27,8 +27,8 @@ func (p progress) clone() progress {
 	return progress{maps.Clone(p.recorded), maps.Clone(p.recent), maps.Clone(p.answered), map[digest]caller{}, maps.Clone(p.standIns), maps.Clone(p.claims), maps.Clone(p.claimed)}
 }
 
-func (p progress) add(e *entry, by caller) {
-	p.recorded[e.digest], p.recent[e.digest], p.callers[e.digest] = true, true, by
+func (p progress) add(e *entry) {
+	p.recorded[e.digest], p.recent[e.digest] = true, true
 	p.answered[e.digest]++
 }
 
@@ -62,7 +62,7 @@ func (p progress) repeats(series []*entry) int {
 // seriesFor returns the entries that may answer a request and suit it best. The caller holds mu.
 func (c *Cassette) seriesFor(l *lookup) []*entry {
 	for series, as := range c.candidates(l) {
-		series = only(series, func(e *entry) bool { return e.isOlder() || c.otherCaller(e, l) == "" })
+		series = only(series, func(e *entry) bool { return e.isOlder() || !c.hasOtherValues(e, l) && c.otherCaller(e, l) == "" })
 		if series = c.rules.mostSuitable(series, as.traits, l); len(series) > 0 {
 			return prefer(series, func(e *entry) bool { return e.isOlder() || len(c.otherKeys(e, l)) == 0 })
 		}
