@@ -123,3 +123,16 @@ clusters: { one: { backends: ["a:1"], cassette: { file: a.har } }, two: { casset
 		}
 	}
 }
+
+func TestOfAnAddressOfTheRecordedAPIOnlyThePathIsSecret(t *testing.T) {
+	const text = `clusters: { one: { backends: ["https://api.shop.example"], cassette: { file: a.har, redact_env: [URL] } } }`
+	for value, want := range map[string]string{
+		"https://api.shop.example/hook/made-up": "hook/made-up", "https://api.shop.example:443/v1/": "", "api.shop.example": "",
+		"https://other.example/hook": "https://other.example/hook", "https://a:b@api.shop.example/": "https://a:b@api.shop.example/",
+	} {
+		loaded, err := loadText(text, "URL="+value)
+		if got := valid(t, loaded, err).Cluster("one").Cassette.Variables["URL"]; got != want {
+			t.Errorf("%s: the secret is %q, want %q", value, got, want)
+		}
+	}
+}
