@@ -23,15 +23,26 @@ type logins struct {
 // origin says where a credential comes from.
 type origin struct {
 	steps   []string // see entry.step; none for a renewal, or for the cookie of an anonymous visitor
-	adopted bool     // a later login has kept this cookie
-	parents []int    // the credentials that its request has carried
+	use     loginUse
+	parents []int // the credentials that its request has carried
 }
+
+// loginUse says what a login has done with a credential that it has carried.
+type loginUse uint8
+
+const (
+	unused   loginUse = iota
+	replaced          // it has issued another one
+	adopted           // it has kept it for the session
+)
 
 // byKey begins the step of a cookie that an API has set for the holder of a key. It adds nothing to that key.
 const byKey = "key "
 
 var (
 	loginTarget = lazy.Regexp(`(?i)log.?(?:in|on|out)|sign.?(?:in|on|up|out)|auth|session|token|callback|sso|saml|register|impersonat|[?&](?:user|email|code|ticket)`)
+	// loginPath matches only what is safe to repeat: no registration, and no checkout session.
+	loginPath   = lazy.Regexp(`(?i)(?:log.?[io]n|sign.?in|token|/auth(?:enticate|orize)?)/?$`)
 	refreshName = lazy.Regexp(`(?i)refresh`)
 )
 
@@ -42,9 +53,15 @@ func (ls *logins) add(e *entry) {
 	for _, number := range e.issues {
 		ls.addStep(number, e.step(number)).parents = e.credentials
 	}
-	if len(e.issues) == 0 && e.logsIn() && !e.refused() && e.hasKey(isPassword) { // the session keeps its cookie
-		for _, number := range e.credentials {
-			ls.addStep(number, e.loginName()).adopted = true
+	if e.refused() || !e.hasKey(isPassword) {
+		return
+	}
+	for _, number := range e.credentials {
+		if len(e.issues) == 0 && e.logsIn() {
+			ls.addStep(number, e.loginName()).use = adopted
+		} else {
+			o := ls.addStep(number, "")
+			o.use = max(o.use, replaced)
 		}
 	}
 }
@@ -62,18 +79,27 @@ func (ls *logins) addStep(number int, step string) *origin {
 	return o
 }
 
-func (ls *logins) isAdopted(number int) bool {
+// useOf returns the most that a login has done with one of these credentials.
+func (ls *logins) useOf(numbers []int) (most loginUse) {
 	ls.mu.Lock()
 	defer ls.mu.Unlock()
-	return ls.origins[number] != nil && ls.origins[number].adopted
+	for _, number := range numbers {
+		if o := ls.origins[number]; o != nil {
+			most = max(most, o.use)
+		}
+	}
+	return most
 }
 
-// repeatsLogin reports whether the request of an entry goes to the service again after a rewind. This run may still
-// record new requests, which need a real credential. A cookie that a login has adopted would stand for two users then.
-// The caller holds mu.
+// repeatsLogin reports whether the request of an entry goes to the service again after a rewind, because it is a
+// login of this run or the page before one. The run may still record new requests, which need a real credential.
+// A cookie that a login has adopted would stand for two users then. The caller holds mu.
 func (c *Cassette) repeatsLogin(e *entry) bool {
-	return c.progress.hasRecorded(e) && (e.looksLikeLogin() || isRead(e.summary.method)) && c.rules.vault.IsCarried(e.issues) &&
-		!slices.ContainsFunc(e.issues, c.rules.secrets.logins.isAdopted)
+	if !c.progress.hasRecorded(e) || !c.rules.vault.IsCarried(e.issues) {
+		return false
+	}
+	use := c.rules.secrets.logins.useOf(e.issues)
+	return use != adopted && (loginPath().MatchString(e.summary.path) || isRead(e.summary.method) && use == replaced)
 }
 
 // user returns a text that the credentials of one user share; "" for an anonymous cookie. hasKey says that the

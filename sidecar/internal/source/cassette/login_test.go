@@ -128,3 +128,45 @@ func TestAPasswordThatAResponseShowsIsNoLogin(t *testing.T) {
 	record(t, c, post("/login", formType, "password=tea"), "welcome")
 	expect(t, restarted(t, c), post("/login", formType, "password=tea"), "welcome")
 }
+
+func TestARewindRepeatsNothingButALogin(t *testing.T) {
+	t.Parallel()
+	for request, isRepeated := range map[*Request]bool{
+		post("/oauth/token", "", ""): true, post("/register", formType, "password=a"): false, post("/checkout/sessions", "", ""): false,
+		post("/authors", "", ""): false, get("/cart"): false,
+	} {
+		c := open(t, Options{})
+		recordAs(t, c, request, []Field{{"Set-Cookie", "sid=made-up-1"}}, "")
+		record(t, c, with(get("/next"), "Cookie", "sid=made-up-1"), "")
+		if got := answer(t, c, request) == "unknown"; got != isRepeated {
+			t.Errorf("%s is forwarded again: %t", request.Target, got)
+		}
+	}
+}
+
+func TestOAuthLoginsOfOneUserShareTheirRecordings(t *testing.T) {
+	t.Parallel()
+	calls := 0
+	api := service(func(r *Request) *Response {
+		switch calls++; r.Target {
+		case "/authorize":
+			return text(302, "", Field{"Location", fmt.Sprintf("/back?code=made-up-%d&state=a", calls)})
+		case "/token":
+			return text(200, fmt.Sprintf(`{"token":"made-up-%d"}`, calls))
+		}
+		return text(200, r.Target)
+	})
+	for _, recording := range []Mode{Auto, Record} {
+		o := Options{File: filepath.Join(t.TempDir(), "a.har")}
+		for _, mode := range []Mode{recording, Play} {
+			run(t, o.in(mode), func(c *Cassette) {
+				for _, path := range []string{"/a", "/b"} {
+					c.Rewind()
+					code := queryOf(valueOf(api.send(t, c, get("/authorize")).Header, "Location")).Get("code")
+					token := strings.Split(string(api.send(t, c, post("/token", formType, "code="+code)).Body), `"`)[3]
+					same(t, string(api.send(t, c, with(get(path), "Authorization", "Bearer "+token)).Body), path)
+				}
+			})
+		}
+	}
+}

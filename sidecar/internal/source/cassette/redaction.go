@@ -2,8 +2,10 @@ package cassette
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"hash/crc32"
+	"html"
 	"math/rand/v2"
 	"slices"
 
@@ -64,8 +66,8 @@ func (r *rules) checkSecrets(request *Request, response *Response) error {
 		{"request", flatten(request.Method+" "+request.Target, request.Header, request.Body)},
 		{"response", flatten(response.Reason, slices.Concat(response.Header, response.Trailer), response.Body)},
 	} {
-		if name := r.listedIn(part[1]); name != "" {
-			return fmt.Errorf("the %s has the value of %s where it cannot be replaced, such as in the name of a header or a cookie; "+
+		if name := cmp.Or(r.listedIn(part[1]), r.listedIn(html.UnescapeString(part[1]))); name != "" {
+			return fmt.Errorf("the %s has the value of %s where it cannot be replaced, such as in the name of a header, or with unusual escapes; "+
 				"record with another value, or write a stub for this request", part[0], name)
 		}
 	}

@@ -35,6 +35,7 @@ func TestAListedSecretIsReplacedOrItsEntryIsNotWritten(t *testing.T) {
 		"status line": {request: get("/"), response: Response{Reason: "Invalid key " + key}},
 		"header name": {request: with(get("/"), "X-"+key, "1"), refused: "request"},
 		"cookie name": {request: get("/"), response: Response{Header: []Field{{"Set-Cookie", key + "=1"}}}, refused: "response"},
+		"HTML":        {request: get("/"), response: Response{Body: []byte(strings.ReplaceAll(key, "-", "&#x2D;"))}, refused: "response"},
 		"trailer":     {request: get("/"), response: Response{Trailer: []Field{{key, "1"}}}, refused: "response"},
 	} {
 		c := open(t, Options{Variables: map[string]string{"KEY": key, "HOST": "api.example.com"}})
