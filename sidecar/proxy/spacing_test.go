@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"outrider/sidecar/cluster"
@@ -104,6 +105,7 @@ func TestABackendThatIsBackGetsASpacedRequestAtOnceButOnlyTwice(t *testing.T) {
 		for range 4 {
 			sc.cluster.SetState(netaddr.TCP(app.addr), cluster.Down)
 			time.Sleep(time.Second)
+			synctest.Wait() // the request looks for a backend at this very time, and would see the change only at its next look
 			sc.cluster.SetState(netaddr.TCP(app.addr), cluster.Up)
 			time.Sleep(100 * time.Millisecond)
 		}
