@@ -171,28 +171,30 @@ type Event struct {
 }
 
 // known returns all entries. The caller holds mu.
-func (c *Cassette) known() (all []*entry) {
-	before := map[digest][]*entry{}
+func (c *Cassette) known() []*entry {
+	before, waiting := map[digest][]*entry{}, map[*entry]bool{}
 	for _, e := range c.pending {
-		before[e.replaces] = append(before[e.replaces], e)
+		before[e.replaces], waiting[e] = append(before[e.replaces], e), true
 	}
-	placed := map[*entry]bool{}
+	all := make([]*entry, 0, len(c.saved.entries)+len(c.pending))
 	var place func(*entry)
+	placeWaiting := func(entries []*entry) {
+		for _, e := range entries {
+			if waiting[e] {
+				delete(waiting, e)
+				place(e)
+			}
+		}
+	}
 	place = func(e *entry) {
-		if placed[e] {
-			return
-		}
-		placed[e] = true
-		for _, earlier := range before[e.digest] {
-			place(earlier)
-		}
-		if !c.replaced[e] {
+		if placeWaiting(before[e.digest]); !c.replaced[e] {
 			all = append(all, e)
 		}
 	}
-	for _, e := range slices.Concat(c.saved.entries, c.pending) {
+	for _, e := range c.saved.entries {
 		place(e)
 	}
+	placeWaiting(c.pending)
 	return all
 }
 
