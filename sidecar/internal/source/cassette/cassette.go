@@ -170,7 +170,8 @@ type Event struct {
 	Pause time.Duration // time between the event before and this one
 }
 
-// known returns all entries. The caller holds mu.
+// known returns all entries in the order of the file. A pending one stands before the entry that its field
+// replaces names, which may be pending too, or else at the end. The caller holds mu.
 func (c *Cassette) known() []*entry {
 	before, waiting := map[digest][]*entry{}, map[*entry]bool{}
 	for _, e := range c.pending {

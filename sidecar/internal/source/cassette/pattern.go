@@ -10,8 +10,9 @@ import (
 )
 
 // A placeholder that has no name, such as one in a path, stands for its value, which the file does not have. So a
-// request must have a known credential in that place, and the same one throughout a run. In two cases the sidecar cannot know it, and the first
-// value of the run takes the place: CI has a dummy for a key, or the client knows by itself what a response has issued.
+// request must have a known credential in that place, and the same one throughout a run. In two cases the sidecar
+// cannot know it, and the first value of the run takes the place: CI has a dummy for a key, or the client knows by
+// itself what a response has issued.
 
 // fits reports whether a request equals that of an entry, with other values in place of those placeholders.
 // The caller holds mu.

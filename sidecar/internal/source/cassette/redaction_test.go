@@ -165,3 +165,13 @@ func TestAKeyDoesNotInheritTheNumberOfAnotherKeyInTheRun(t *testing.T) {
 		t.Errorf("two keys have the numbers %v", numbers)
 	}
 }
+
+func TestTheTokenOfAWebhookOfTeamsIsReplaced(t *testing.T) {
+	t.Parallel()
+	token := strings.Repeat("0a", 16)
+	c, request := open(t, Options{}), post("/webhookb2/a/IncomingWebhook/"+token+"/b", jsonType, "{}")
+	if record(t, c, request, "sent"); strings.Contains(contentOf(t, c), token) {
+		t.Error(contentOf(t, c))
+	}
+	expect(t, restarted(t, c), request, "sent")
+}
