@@ -78,7 +78,7 @@ func (i *idleApp) admitCall(r *proxy.Request, d proxy.Decision) proxy.Decision {
 	defer i.mu.Unlock()
 	switch {
 	case i.answers == nil && i.own.Running():
-		d.Check, i.checking[r] = true, checkKey{}
+		d.Check, i.checking[r.UID()] = true, checkKey{}
 	case i.own.isHealthy():
 		d.Cluster, d.Respond, d.Outcome = nil, grpcServing(), outcomeAsleep
 	}
@@ -110,7 +110,7 @@ func (i *idleApp) admitCheck(r *proxy.Request, d proxy.Decision, c check) proxy.
 	case !c.recurs:
 		i.explainNewCheck(r, c)
 	case !c.tooLarge && i.own.Running():
-		d.Check, i.checking[r] = true, c.key
+		d.Check, i.checking[r.UID()] = true, c.key
 	}
 	return d
 }
@@ -132,9 +132,9 @@ func (s *Supervisor) Observe(r *proxy.Request, status int) {
 	i := s.idle
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if key, isCheck := i.checking[r]; isCheck {
+	if key, isCheck := i.checking[r.UID()]; isCheck {
 		i.checks.noteStatus(key, status)
-		delete(i.checking, r)
+		delete(i.checking, r.UID())
 	}
 }
 
