@@ -181,3 +181,16 @@ func TestOneLargeTransferReleasesAFixedBuffer(t *testing.T) {
 	c.expect("a connection with many responses", s, bounds{input: true})
 	c.expect("one with a large response", c.receive(s, provenStreak), bounds{})
 }
+
+func TestSocketsAreBoundedEarlierWhileLittleMemoryIsLeft(t *testing.T) {
+	c := newContainer(t)
+	blocked := c.enlarged(mib)
+	c.reach(limit / 16)
+	c.LimitGrowth(limit / 8)
+	c.expect("a transfer with a third of what is left", blocked, bounds{})
+	c.LimitGrowth(limit / 32)
+	c.expect("one with two thirds", blocked, bounds{true, true})
+	if c.LimitGrowth(limit / 2); c.Usage().Bounded {
+		t.Error("the bounds stay although there is room again")
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"net"
 	"syscall"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -67,6 +68,31 @@ func (c *Conn) SinceAcknowledgment() (since time.Duration) {
 func (c *Conn) Unacknowledged() (n int) {
 	c.askKernel(func(fd int) { n, _ = unix.IoctlGetInt(fd, unix.SIOCOUTQ) })
 	return n
+}
+
+// backlog returns the bytes that wait in the kernel for the peer or for the owner, and the time since the larger part moved.
+func (c *Conn) backlog() (bytes int64, stalled time.Duration) {
+	c.askKernel(func(fd int) {
+		info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
+		if err != nil {
+			return
+		}
+		unread, _ := unreadFD(fd)
+		since := info.Last_data_sent
+		if unread > int(info.Notsent_bytes) {
+			since = info.Last_data_recv
+		}
+		bytes, stalled = int64(info.Notsent_bytes)+int64(unread), time.Duration(since)*time.Millisecond
+	})
+	return bytes, stalled
+}
+
+// disconnect resets a TCP connection and discards its data, but leaves the descriptor to its owner; see connect(2).
+func (c *Conn) disconnect() {
+	c.askKernel(func(fd int) {
+		var unspecified sockaddr
+		_ = connectFD(fd, &unspecified, unsafe.Sizeof(unspecified))
+	})
 }
 
 // askKernel calls ask with the descriptor of the connection, if it has one of its own.

@@ -18,6 +18,10 @@ func (*Conn) SinceAcknowledgment() time.Duration { return 0 }
 // Unacknowledged returns 0: only Linux knows more.
 func (*Conn) Unacknowledged() int { return 0 }
 
+func (*Conn) backlog() (int64, time.Duration) { return 0, 0 }
+
+func (*Conn) disconnect() {}
+
 func (*Conn) askKernel(func(fd int)) {}
 
 func acknowledge(net.Conn) {}

@@ -83,8 +83,14 @@ func (ws *workers) park(w *worker) bool {
 // close ends the idle workers now, and the others after their task.
 func (ws *workers) close() {
 	ws.mu.Lock()
-	defer ws.mu.Unlock()
 	ws.closed = true
+	ws.mu.Unlock()
+	ws.endIdle()
+}
+
+func (ws *workers) endIdle() {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
 	for _, w := range ws.parked {
 		close(w.next)
 	}

@@ -1,4 +1,4 @@
-package sockmem
+package cgroup
 
 import (
 	"os"

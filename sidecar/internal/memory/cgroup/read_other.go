@@ -1,6 +1,6 @@
 //go:build !linux
 
-package sockmem
+package cgroup
 
 import "os"
 

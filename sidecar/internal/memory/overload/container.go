@@ -1,0 +1,67 @@
+package overload
+
+import (
+	"runtime/debug"
+	"sync"
+
+	"outrider/sidecar/internal/memory/cgroup"
+	"outrider/sidecar/internal/memory/heap"
+)
+
+// Memory is what a Guard watches. [Container] is the real one. The Guard makes one call at a time.
+type Memory interface {
+	// Limit returns the bytes above which the kernel kills the sidecar.
+	Limit() int64
+	// Usage reads the usage, while the sidecar has so many sockets open.
+	Usage(sockets int) Usage
+	// LimitHeap makes the garbage collector keep the heap below this many bytes.
+	LimitHeap(bytes int64)
+	// Collect returns the garbage to the system.
+	Collect()
+	// ShrinkCode makes the program's code need less of the cache from now on.
+	ShrinkCode()
+	// NextCollection returns a channel that is closed after the next garbage collection.
+	NextCollection() <-chan struct{}
+}
+
+// Usage is one reading of the memory, in bytes.
+type Usage struct {
+	Container int64 // Container is what the kernel cannot reclaim from the container's processes.
+	Buffers   int64 // Buffers is the part of Container in socket buffers.
+	Heap      int64 // Heap is all that the Go runtime holds.
+	Garbage   int64 // Garbage is the part of Heap that a collection would free.
+}
+
+// Container is the Memory of this process's container.
+type Container struct {
+	group  *cgroup.Group
+	goal   int64
+	shrunk sync.Once
+}
+
+// NewContainer returns the memory of a cgroup. The garbage collector's present limit stays the highest one.
+func NewContainer(group *cgroup.Group) *Container {
+	return &Container{group: group, goal: debug.SetMemoryLimit(-1)}
+}
+
+// Limit implements Memory.
+func (c *Container) Limit() int64 { return c.group.Limit() }
+
+// Usage implements Memory.
+func (c *Container) Usage(sockets int) Usage {
+	all := c.group.Usage(sockets)
+	held, garbage := heap.Usage()
+	return Usage{Container: all.Needed, Buffers: all.Buffers, Heap: held, Garbage: garbage}
+}
+
+// LimitHeap implements Memory.
+func (c *Container) LimitHeap(bytes int64) { debug.SetMemoryLimit(min(bytes, c.goal)) }
+
+// Collect implements Memory.
+func (*Container) Collect() { debug.FreeOSMemory() }
+
+// ShrinkCode implements Memory.
+func (c *Container) ShrinkCode() { c.shrunk.Do(disableReadAhead) }
+
+// NextCollection implements Memory.
+func (*Container) NextCollection() <-chan struct{} { return heap.NextCollection() }

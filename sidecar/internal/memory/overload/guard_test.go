@@ -1,0 +1,236 @@
+package overload
+
+import (
+	"sync"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/faketime"
+	_ "outrider/integration/testkit/seed"
+)
+
+const mib = 1 << 20
+
+// model is a container with its server, as the Memory and the Host of a Guard.
+type model struct {
+	mu                    sync.Mutex
+	limit, app            int64
+	live, garbage         int64
+	buffers               int64 // all of them belong to slow clients
+	sockets, idle         int
+	heapLimit, growth     int64
+	waiting               bool
+	readings, collections int
+}
+
+func newModel(limit int64) (*model, *Guard) {
+	m := &model{limit: limit, live: 9 * mib}
+	return m, New(m, m)
+}
+
+func (m *model) used() int64 {
+	return m.app + m.live + m.garbage + m.buffers + int64(m.sockets)*SocketCost
+}
+
+func (m *model) Limit() int64                  { return m.limit }
+func (m *model) LimitHeap(bytes int64)         { m.heapLimit = bytes }
+func (m *model) Collect()                      { m.garbage, m.collections = 0, m.collections+1 }
+func (*model) ReleaseUnused()                  {}
+func (*model) ShrinkCode()                     {}
+func (*model) NextCollection() <-chan struct{} { return nil }
+func (m *model) Sockets() (all, clients int)   { return m.sockets, m.idle + (m.sockets-m.idle)/2 }
+
+func (m *model) Usage(int) Usage {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.readings++
+	return Usage{Container: m.used(), Buffers: m.buffers, Heap: m.live + m.garbage, Garbage: m.garbage}
+}
+
+func (m *model) LimitGrowth(bytes int64) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.growth = bytes
+	return m.waiting
+}
+
+func (m *model) EvictIdle() bool {
+	if m.idle == 0 {
+		return false
+	}
+	m.idle, m.sockets = m.idle-1, m.sockets-1
+	return true
+}
+
+func (m *model) ResetSlowest(bytes, spared int64) bool {
+	freed := max(min(bytes, m.buffers-spared), 0)
+	m.buffers -= freed
+	return freed > 0
+}
+
+// addTunnels opens WebSockets of the measured size until one is refused, and returns their number.
+func (m *model) addTunnels(g *Guard) (n int) {
+	for ; g.Admit(LongLived, 0); n++ {
+		m.sockets, m.live = m.sockets+2, m.live+5<<10
+	}
+	return n
+}
+
+func TestLongLivedConnectionsAreRefusedFirstAndTheAppsLast(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		m, g := newModel(64 * mib)
+		if n := m.addTunnels(g); n < 3000 || m.used() > 54*mib {
+			t.Fatalf("%d tunnels take %d MiB", n, m.used()/mib)
+		}
+		for _, p := range []Priority{Connection, FromApp} {
+			n := 0
+			for ; g.Admit(p, 0); n++ {
+				m.sockets++
+			}
+			if n < 100 || m.growth < 0 && p == Connection {
+				t.Errorf("priority %d admits %d further connections, and leaves %d bytes for requests", p, n, m.growth)
+			}
+		}
+	})
+}
+
+func TestNoBurstOfConnectionsOutrunsTheReadings(t *testing.T) {
+	rapid.Check(t, func(r *rapid.T) {
+		rapid.SyncTest(r, func(r *rapid.T) {
+			m, g := newModel(rapid.Int64Range(64, 256).Draw(r, "limit") * mib)
+			m.sockets = fewSockets
+			size := rapid.Int64Range(4<<10, inputCost-SocketCost).Draw(r, "size")
+			for g.Admit(Connection, 0) {
+				m.sockets, m.live = m.sockets+1, m.live+size
+			}
+			if free := m.limit - m.used(); free < 7*mib {
+				r.Errorf("only %d bytes are free", free)
+			}
+		})
+	})
+}
+
+func TestAnAppCannotTakeTheSidecarsShare(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		m, g := newModel(256 * mib)
+		m.app = 220 * mib
+		if n := m.addTunnels(g); n < 1500 || m.used() > m.limit {
+			t.Errorf("%d tunnels beside the app take the container to %d MiB", n, m.used()/mib)
+		}
+		m.app = 20 * mib
+		<-time.After(time.Second)
+		if n := m.addTunnels(g); n < 10000 {
+			t.Errorf("only %d further tunnels fit after the app has shrunk", n)
+		}
+	})
+}
+
+func TestAFullContainerStillServesAFewClients(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		m, g := newModel(64 * mib)
+		m.live = 60 * mib
+		if n := m.addTunnels(g); n != fewSockets/2 {
+			t.Errorf("%d tunnels are admitted", n)
+		}
+	})
+}
+
+func TestIdleConnectionsMakeRoomForNewOnes(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		m, g := newModel(64 * mib)
+		m.sockets, m.idle = 7000, 7000
+		if n := m.addTunnels(g); n < 2000 || m.idle > 0 {
+			t.Errorf("%d tunnels are admitted, and %d connections are still idle", n, m.idle)
+		}
+	})
+}
+
+func TestHandshakesInProgressRefuseNoClient(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		m, g := newModel(64 * mib)
+		m.addTunnels(g)
+		if !g.Admit(LongLived, mib) {
+			t.Error("refused")
+		}
+	})
+}
+
+func TestGarbageIsCollectedBeforeAClientIsRefusedButNotForEachOne(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		m, g := newModel(64 * mib)
+		m.sockets, m.garbage = 1000, 45*mib
+		if m.addTunnels(g); m.garbage > 0 {
+			t.Error("the garbage is still there")
+		}
+		collections, readings := m.collections, m.readings
+		for range 1000 {
+			g.Admit(LongLived, 0)
+		}
+		if m.collections > collections || m.readings > readings {
+			t.Errorf("refusals have caused %d collections and %d readings", m.collections-collections, m.readings-readings)
+		}
+	})
+}
+
+func TestSocketsLowerTheHeapLimitButNeverBelowWhatIsLive(t *testing.T) {
+	for _, c := range []struct{ sockets, live, buffers, want int64 }{{0, 9, 0, 54}, {2560, 9, 0, 34}, {0, 9, 4, 46}, {2560, 36, 0, 39}} {
+		m, g := newModel(64 * mib)
+		m.sockets, m.live, m.buffers = int(c.sockets), c.live*mib, c.buffers*mib
+		if g.NoteEvents(1); m.heapLimit/mib != c.want {
+			t.Errorf("%+v: the limit is %d MiB", c, m.heapLimit/mib)
+		}
+	}
+}
+
+func TestFillingSocketsResetTheSlowestClientsInTime(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		m, g := newModel(64 * mib)
+		m.addTunnels(g)
+		for range 1000 {
+			m.buffers += 64 * 16 << 10
+			<-time.After(time.Millisecond)
+			if g.NoteEvents(64); m.used() > 61*mib {
+				t.Fatalf("the container has %d MiB", m.used()/mib)
+			}
+		}
+	})
+}
+
+func TestASidecarWithRoomRarelyReads(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		m, g := newModel(64 * mib)
+		for range 1000 { // 100,000 events in a second
+			<-time.After(time.Millisecond)
+			g.NoteEvents(100)
+		}
+		if m.readings > 100 {
+			t.Errorf("%d readings", m.readings)
+		}
+	})
+}
+
+func TestWaitingRequestsGetTheMemoryThatBecomesFreeAndThenTheGuardSleeps(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		m, g := newModel(64 * mib)
+		m.live, m.waiting = 58*mib, true
+		var running sync.WaitGroup
+		t.Cleanup(running.Wait)
+		g.NoteEvents(1)
+		running.Go(func() { g.Run(t.Context()) })
+		afterASecond := func(act func()) {
+			<-time.After(time.Second)
+			m.mu.Lock()
+			defer m.mu.Unlock()
+			act()
+		}
+		afterASecond(func() { m.live = 9 * mib })
+		afterASecond(func() { m.readings = 0 })
+		afterASecond(func() {
+			if m.growth < 40*mib || m.readings > 0 {
+				t.Errorf("requests may take %d bytes; %d readings at rest", m.growth, m.readings)
+			}
+		})
+	})
+}

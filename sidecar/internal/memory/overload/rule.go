@@ -1,0 +1,81 @@
+package overload
+
+import "outrider/sidecar/internal/memory/heap"
+
+// What the kernel charges to a container, in bytes.
+const (
+	// SocketCost is that of an open socket, without its data.
+	SocketCost = 4 << 10
+	// messageCost is that of the first bytes that wait in a socket, even if they are only the peer's FIN.
+	messageCost = 4 << 10
+	// inputCost is that of a full receive buffer of the initial size.
+	inputCost = 128 << 10
+)
+
+// A Priority is the margin, in half steps, that must stay free when something is admitted. So as the memory fills,
+// the highest margin is reached first.
+type Priority int64
+
+// The priorities.
+const (
+	LongLived  Priority = 8 // a WebSocket, an event stream, or a connection of a TCP listener
+	Connection Priority = 6 // any other connection of a client
+	request    Priority = 5 // a request on an open connection; beyond it, requests wait for one another
+	FromApp    Priority = 4 // a connection of the app, which admitted requests may need
+	survival   Priority = 4 // beyond it, the slowest clients are reset
+)
+
+// fewSockets is the number of sockets that are admitted however full the container is: refusing them would save next to nothing.
+const fewSockets = 256
+
+// reading is the state of a container at one time. Its methods are the rules, as pure functions.
+type reading struct {
+	Usage
+	limit            int64
+	sockets, clients int
+}
+
+// own returns the sidecar's part of the usage. The buffers of an app in the same container cannot be told from its own.
+func (r reading) own() int64 { return r.Heap + int64(r.sockets)*SocketCost + r.Buffers }
+
+// step is the unit of the margins. Its fixed part keeps the program's code in the cache of a small container.
+func (r reading) step() int64 { return 3<<19 + r.limit/64 }
+
+func (r reading) margin(p Priority) int64 { return int64(p) * r.step() / 2 }
+
+// free returns the bytes up to the limit, if the container had so many more in use. An app cannot take the
+// sidecar's share away, or one that keeps its container full would stop all traffic.
+func (r reading) free(more int64) int64 {
+	share := min(heap.ShareBesideApp(r.limit), r.limit/2)
+	return max(r.limit-r.Container-more, share+r.margin(LongLived)-r.own())
+}
+
+// reusable returns the garbage that counts as free. That is not all of it, because the kernel needs its part at once.
+func (r reading) reusable() int64 { return min(r.Garbage, 2*r.step()) }
+
+// room returns the bytes that running work of a priority may still take; negative if its margin is used.
+func (r reading) room(p Priority) int64 { return r.free(0) + r.reusable() - r.margin(p) }
+
+// messages returns what a message for each of so many sockets would add. The kernel accepts those even beyond the
+// limit, and all clients may leave, or get a broadcast, while the sidecar has no CPU.
+func (r reading) messages(sockets int) int64 { return max(int64(sockets)*messageCost-r.Buffers, 0) }
+
+// roomForClients is room for new clients. It allows for a message for each client, but those may use a part of the margin.
+func (r reading) roomForClients(p Priority) int64 {
+	return r.free(max(r.messages(r.clients)-r.margin(survival), 0)) + r.reusable() - r.margin(p)
+}
+
+// spare returns the bytes that garbage and cached files may take. They must leave room for a message in each socket,
+// and for data that grows between readings.
+func (r reading) spare() int64 {
+	return r.free(0) - r.margin(LongLived) - r.messages(r.sockets) - min(r.Buffers, 8<<20)
+}
+
+// heapLimit returns the size at which garbage is collected. It stays above what the heap needs, or the collector
+// would run all the time.
+func (r reading) heapLimit() int64 { return r.Heap + max(r.spare(), r.step()*3/2-r.Garbage) }
+
+// needsCollection reports whether garbage has to go at once. The collector itself acts only when the heap grows.
+func (r reading) needsCollection() bool {
+	return r.free(0) < r.margin(survival) && r.Garbage > r.step()
+}
