@@ -35,7 +35,7 @@ func (r *Request) ReserveParsed(bytes int64) error {
 			select {
 			case <-released:
 			case <-timeout:
-				return outOfBuffers()
+				return noMemoryForBody()
 			}
 		}
 	})
@@ -52,7 +52,7 @@ func (r *Request) takeParsed(bytes int64) (released <-chan struct{}, err error) 
 		return nil, nil
 	}
 	if share.Taken() == 0 || r.parsed > 0 { // requests that hold memory could wait for each other
-		return nil, outOfBuffers()
+		return nil, noMemoryForBody()
 	}
 	if q.released == nil {
 		q.released = make(chan struct{})

@@ -6,12 +6,14 @@ import (
 )
 
 // FailedDespiteStatus reports whether the request failed although its HTTP status is below 500: a gRPC
-// call ended with a server error, or the backend truncated a response that is not a tunnel or event stream.
+// call ended with a server error, or a response that is not a tunnel or event stream was truncated, by the
+// backend or for lack of memory.
 func (r *Request) FailedDespiteStatus() bool {
 	if r.Status == 0 || r.Status >= http.StatusInternalServerError {
 		return false
 	}
-	return IsGRPCServerError(r.GRPC) && !r.Excused || r.By == ByBackend && !r.Stream
+	truncated := r.By == ByBackend || r.By == ByProxy && r.ErrorType == "http_response_incomplete"
+	return IsGRPCServerError(r.GRPC) && !r.Excused || truncated && !r.Stream
 }
 
 // AbandonedInHead reports whether the client left before it had sent a complete head. It has asked
