@@ -14,7 +14,9 @@ const MaxBody = 10 << 20
 const (
 	programSize   = 8 << 20 // the least that a sidecar needs beside its cassettes
 	indexSize     = 1 << 10 // the least that an entry needs beside its text
+	loadSize      = 136     // what it needs in addition while its file is loaded
 	vaultOverhead = 3       // the vault takes about so many times the size of its values
+	entryCopies   = 5       // an entry takes about so many times its size while it is indexed
 	bodyCopies    = 8       // a body takes about so many times its size while it is recorded
 )
 

@@ -2,6 +2,7 @@ package cassette
 
 import (
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -33,9 +34,9 @@ func TestCassettesStopRecordingBeforeTheyFillTheirMemory(t *testing.T) {
 		t.Errorf("after the first cassette has left: %v", err)
 	}
 
-	full := Options{File: first.File(), Mode: Record, Memory: &Memory{Total: programSize + first.index.size + 100}}
+	full := Options{File: first.File(), Mode: Record, Memory: &Memory{Total: programSize + first.index.size + 600_000}}
 	played(t, open(t, full.in(Play)), get("/0"))
-	full.Memory.Total -= 200
+	full.Memory.Total -= 600_000
 	if _, err := Open(full); !strings.Contains(fmt.Sprint(err), "api.har is too large for a memory limit") {
 		t.Errorf("a file that cannot fit: %v", err)
 	}
@@ -44,11 +45,11 @@ func TestCassettesStopRecordingBeforeTheyFillTheirMemory(t *testing.T) {
 func TestAFullCassetteCanBeRecordedAgain(t *testing.T) {
 	t.Parallel()
 	c, page := open(t, Options{}), &Response{Body: []byte(strings.Repeat(" ", 200_000))}
-	for i := range 45 {
+	for i := range 50 {
 		record(t, c, get(fmt.Sprint("/", i)), string(page.Body))
 	}
 	contentOf(t, c)
-	c = open(t, Options{File: c.File(), Mode: Record, Memory: &Memory{Total: 17 << 20}})
+	c = open(t, Options{File: c.File(), Mode: Record, Memory: &Memory{Total: 19 << 20}})
 	if again, other := exchange(c, get("/0"), page), exchange(c, get("/new"), page); again != nil || other == nil {
 		t.Errorf("a known request: %v; a new one: %v", again, other)
 	}
@@ -83,4 +84,32 @@ func TestALongRunWritesAFewTimesTheSizeOfItsFile(t *testing.T) {
 			t.Errorf("the file has %d entries and %d bytes, after writes of %d bytes", n, c.look().size, written)
 		}
 	})
+}
+
+// countedFile counts the bytes that are read.
+type countedFile struct {
+	io.ReadSeeker
+
+	read int
+}
+
+func (f *countedFile) Read(b []byte) (int, error) {
+	n, err := f.ReadSeeker.Read(b)
+	f.read += n
+	return n, err
+}
+
+func TestAFileThatCannotLoadIsNotReadToItsEnd(t *testing.T) {
+	t.Parallel()
+	c, large := open(t, Options{Memory: &Memory{Total: programSize + 1<<20}}), strings.Repeat("x", 8<<20)
+	for _, row := range []struct{ text, want string }{
+		{`{"log": {"entries": [{"comment": "` + large + `"}]}}`, "too large for a memory limit"},
+		{`{"log": {"pages": ["` + large + `"], "entries": []}}`, "too large for a memory limit"},
+		{`{"log": {"entries": [` + "\n<<<<<<< HEAD" + large, ":2:1: this is not a HAR file"},
+	} {
+		file := &countedFile{ReadSeeker: strings.NewReader(row.text)}
+		if _, err := c.rules.parse(c.File(), file, nil); !strings.Contains(fmt.Sprint(err), row.want) || file.read > 1<<19 {
+			t.Errorf("%.30s: after %d bytes: %v", row.text, file.read, err)
+		}
+	}
 }

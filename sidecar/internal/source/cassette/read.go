@@ -1,6 +1,7 @@
 package cassette
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"crypto/sha256"
@@ -8,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"unicode/utf8"
 
 	"outrider/scripting/support/textfile"
 )
@@ -41,16 +41,16 @@ func (e *FormatError) Error() string {
 // parse reads a HAR file, one entry at a time. Unchanged entries share their memory with those in
 // before.
 func (r *rules) parse(file string, from io.ReadSeeker, before []*entry) (document, error) {
-	p := parser{in: json.NewDecoder(textfile.NewReader(from)), before: make(map[digest]*entry, len(before))}
-	p.checkSize = func() error { return r.memory.checkFile(file, p.size) }
+	p := &parser{from: textfile.NewReader(from), before: make(map[digest]*entry, len(before))}
+	p.in, p.checkSize = json.NewDecoder(p), func(size int64) error { return r.memory.checkFile(file, size) }
 	for _, e := range before {
 		p.before[e.digest] = e
 	}
 	if err := p.file(); err != nil {
-		if tooLarge := p.checkSize(); tooLarge != nil {
-			return document{}, tooLarge
+		if p.tooLarge != nil {
+			return document{}, p.tooLarge
 		}
-		return document{}, locate(file, from, int(p.offset), err)
+		return document{}, p.locate(file, from, err)
 	}
 	own := p.creator == nil
 	for i, e := range p.entries {
@@ -69,14 +69,39 @@ type parser struct {
 	before map[digest]*entry
 	offset int64 // of the last object or list that was expected
 
-	size      int64 // weight of the entries so far
-	checkSize func() error
+	from      io.Reader
+	read      int64 // bytes so far
+	pending   int64 // of these, the ones since the last entry or member
+	size      int64 // weight of the entries and members so far
+	checkSize func(size int64) error
+	tooLarge  error
+}
+
+// Read passes the file to the decoder, until a value is too large for the memory. The decoder holds it twice.
+func (p *parser) Read(b []byte) (int, error) {
+	if p.tooLarge = p.checkSize(max(p.size+2*p.pending, entryCopies*p.pending)); p.tooLarge != nil {
+		return 0, p.tooLarge
+	}
+	n, err := p.from.Read(b)
+	p.read, p.pending = p.read+int64(n), p.pending+int64(n)
+	return n, err
+}
+
+// value returns the next value, and counts its memory.
+func (p *parser) value() (text json.RawMessage, err error) {
+	if err := p.in.Decode(&text); err != nil {
+		return nil, err
+	}
+	p.size, p.pending = p.size+weightOf(text[:cap(text)])+loadSize, 0 // the allocator rounds up
+	p.tooLarge = p.checkSize(p.size)
+	return text, p.tooLarge
 }
 
 func (p *parser) file() error {
 	err := p.object("it", "log", func(name string) error {
 		if name != "log" {
-			return p.in.Decode(new(json.RawMessage))
+			_, err := p.value()
+			return err
 		}
 		return p.object("its log", "entries", p.logMember)
 	})
@@ -84,7 +109,8 @@ func (p *parser) file() error {
 		return err
 	}
 	if _, err := p.in.Token(); !errors.Is(err, io.EOF) {
-		return errors.New("it has trailing data")
+		p.offset = p.in.InputOffset() - 1
+		return cmp.Or(err, errors.New("it has trailing data"))
 	}
 	return nil
 }
@@ -111,7 +137,7 @@ func (p *parser) object(what, required string, read func(name string) error) err
 func (p *parser) each(opening json.Delim, otherwise string, read func() error) error {
 	token, err := p.in.Token()
 	if p.offset = p.in.InputOffset() - 1; err != nil || token != opening {
-		return errors.New(otherwise)
+		return cmp.Or(err, errors.New(otherwise))
 	}
 	for p.in.More() {
 		if err := read(); err != nil {
@@ -126,8 +152,7 @@ func (p *parser) logMember(name string) error {
 	if name == "entries" {
 		return p.each('[', "its entries must be a list", p.entry)
 	}
-	var text json.RawMessage
-	err := p.in.Decode(&text)
+	text, err := p.value()
 	switch name {
 	case "version":
 	case "creator":
@@ -142,34 +167,45 @@ func (p *parser) logMember(name string) error {
 }
 
 func (p *parser) entry() error {
-	var text json.RawMessage
-	err := p.in.Decode(&text)
+	text, err := p.value()
 	e := p.before[sha256.Sum256(text)]
 	if e == nil {
 		e = &entry{text: text}
 	}
-	p.entries, p.size = append(p.entries, e), p.size+weightOf(text)
-	return cmp.Or(err, p.checkSize())
+	p.entries = append(p.entries, e)
+	return err
 }
 
-// locate returns an error with its line and column. It reads the file again, because a decoder does
-// not know the position of a syntax error.
-func locate(file string, from io.ReadSeeker, offset int, cause error) error {
-	_, seekErr := from.Seek(0, io.SeekStart)
-	data, err := io.ReadAll(textfile.NewReader(from))
-	if err = errors.Join(seekErr, err); err != nil {
+// locate returns an error with its line and column. It reads the file again up to there, because a decoder
+// knows only the offset.
+func (p *parser) locate(file string, from io.ReadSeeker, cause error) error {
+	offset := p.offset
+	if syntax, ok := errors.AsType[*json.SyntaxError](cause); ok {
+		offset = syntax.Offset - 1
+	} else if errors.Is(cause, io.EOF) || errors.Is(cause, io.ErrUnexpectedEOF) {
+		offset, cause = p.read-1, errors.New("unexpected end of JSON input")
+	}
+	if _, err := from.Seek(0, io.SeekStart); err != nil {
 		return cannotRead(err)
 	}
-	if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(data, new(struct{}))); ok {
-		offset, cause = int(syntax.Offset)-1, syntax
-	}
-	if bytes.HasPrefix(data, []byte("PK\x03\x04")) || bytes.HasPrefix(data, []byte("\x1f\x8b")) {
+	text := bufio.NewReader(textfile.NewReader(from))
+	if start, _ := text.Peek(4); bytes.HasPrefix(start, []byte("PK\x03\x04")) || bytes.HasPrefix(start, []byte("\x1f\x8b")) {
 		cause = errors.New("it is an archive; extract it")
 	}
-	before := data[:min(max(offset, 0), len(data))]
-	line := bytes.Count(before, []byte("\n")) + 1
-	column := utf8.RuneCount(before[bytes.LastIndexByte(before, '\n')+1:]) + 1
-	return &FormatError{file, line, column, cause.Error()}
+	found := &FormatError{File: file, Line: 1, Column: 1, Reason: cause.Error()}
+	for {
+		char, size, err := text.ReadRune()
+		switch offset -= int64(size); {
+		case err != nil && !errors.Is(err, io.EOF):
+			return cannotRead(err)
+		case err != nil || offset < 0:
+			return found
+		case char == '\n':
+			found.Line, found.Column = found.Line+1, 1
+		default:
+			found.Column++
+		}
+	}
 }
 
 func cannotRead(err error) error { return fmt.Errorf("the cassette cannot be read: %w", err) }
