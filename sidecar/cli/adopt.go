@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"outrider/sidecar/admin"
-	"outrider/sidecar/config"
 )
 
 // adoptLimit ends the wait for a sidecar that accepts connections and does not respond.
@@ -19,7 +18,7 @@ const adoptLimit = 5 * time.Second
 // adopt adds the flags and the app with which a sidecar was started that runs with the same
 // configuration file, so that a command judges the file as that sidecar does. It returns their names.
 func (s *source) adopt(ctx context.Context) []string {
-	file, err := os.Stat(config.FindAdmin(s.given()).File)
+	file, err := os.Stat(s.adminAccess().File)
 	if err != nil {
 		return nil
 	}

@@ -86,3 +86,15 @@ func stderrOf(t *testing.T, cmd *cobra.Command, args ...string) (string, error) 
 	err := cmd.ExecuteContext(t.Context())
 	return stderr.String(), err
 }
+
+func TestACommandLooksForTheAdminListenerOnce(t *testing.T) {
+	file := configWithAdmin(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "{}") })
+	from := source{file: file}
+	first := from.adminAccess()
+	if err := os.Remove(file); err != nil {
+		t.Fatal(err)
+	}
+	if again := from.adminAccess(); first.File != file || again != first {
+		t.Errorf("first %+v, then %+v", first, again)
+	}
+}
