@@ -16,6 +16,7 @@ import (
 	"outrider/sidecar/admin"
 	"outrider/sidecar/app"
 	"outrider/sidecar/config"
+	"outrider/sidecar/internal/host/watch"
 )
 
 // Source provides the tokens of the running sidecar's admin listener.
@@ -156,7 +157,7 @@ var tokenForm = regexp.MustCompile(`^[A-Za-z0-9._~+/-]+=*$`)
 // mode are not checked, because the operator chose the file: secrets of Kubernetes and
 // compose are symbolic links, belong to root and may be readable by others.
 func Configured(path string) (string, error) {
-	text, err := os.ReadFile(path)
+	text, err := watch.ReadFile(path, watch.MaxSize)
 	if err != nil { // rare: loading the configuration has read the file before, and reports mode and owner
 		return "", fmt.Errorf("admin.token_file: %w", err)
 	}

@@ -11,6 +11,8 @@ import (
 
 	"github.com/moby/patternmatcher"
 	"github.com/moby/patternmatcher/ignorefile"
+
+	"outrider/sidecar/internal/host/watch"
 )
 
 // buildContextNotes returns one note if builds of the project would get the sidecars' folder, and else none.
@@ -60,7 +62,7 @@ func (s *service) ignoreFile(context string) string {
 // ignoresSidecars reports whether an ignore file excludes the configuration and the script of each target.
 // A missing or invalid file excludes nothing.
 func ignoresSidecars(file, folder string, targets []Target) bool {
-	text, _ := os.ReadFile(file)
+	text, _ := watch.ReadFile(file, watch.MaxSize)
 	patterns, _ := ignorefile.ReadAll(bytes.NewReader(text))
 	for _, t := range targets {
 		for _, name := range []string{"outrider.yaml", "scripts/route.js"} {

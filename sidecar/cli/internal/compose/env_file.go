@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"unicode"
@@ -15,6 +14,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/template"
 
 	"outrider/scripting/support/textfile"
+	"outrider/sidecar/internal/host/watch"
 )
 
 // readEnvFiles reads the files of env_file. One that cannot be read is no error: it may exist only where
@@ -46,7 +46,7 @@ func (s *service) lookupForEnvFile(name string) (string, bool) {
 // readFile adds the variables of a file; the format "" is that of .env. The error never quotes the file,
 // which may hold secrets.
 func (v Variables) readFile(file, format string, lookup dotenv.LookupFn) error {
-	text, err := os.ReadFile(file)
+	text, err := watch.ReadFile(file, watch.MaxSize)
 	if err != nil {
 		return err
 	}

@@ -3,11 +3,12 @@ package compose
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	"outrider/sidecar/internal/host/watch"
 )
 
 // load reads a project as compose does: its first file, which has this text, then o.Files.
@@ -84,7 +85,7 @@ func (l loader) read(file string) ([]mapping, error) {
 	text, known := l.texts[file]
 	if !known {
 		var err error
-		if text, err = os.ReadFile(file); err != nil {
+		if text, err = watch.ReadFile(file, watch.MaxSize); err != nil {
 			return nil, err
 		}
 	}

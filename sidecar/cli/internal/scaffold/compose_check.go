@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"outrider/sidecar/internal/base/fspath"
+	"outrider/sidecar/internal/host/watch"
 )
 
 // checkOverrides implements `outrider init --check`. It returns an error unless each override file fits its project.
@@ -77,7 +78,7 @@ func (a composeOptions) overrideFiles() ([]string, error) {
 
 // checkOverride plans an override file again, for the files that -f names or else for those that it was written for.
 func (a composeOptions) checkOverride(ctx context.Context, file string) error {
-	text, err := os.ReadFile(file)
+	text, err := watch.ReadFile(file, watch.MaxSize)
 	if err != nil {
 		return fmt.Errorf("the override file: %w", err)
 	}

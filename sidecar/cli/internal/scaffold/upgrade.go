@@ -4,8 +4,9 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"fmt"
-	"os"
 	"slices"
+
+	"outrider/sidecar/internal/host/watch"
 )
 
 // This file recognises the scripts that init wrote in earlier releases, so that it can replace unedited ones.
@@ -17,7 +18,7 @@ func (k scriptKind) wroteEarlier(file string) bool {
 		scriptForCalls:   {"95f53e20caf6ba90"},
 		scriptForService: {"46e6b2ec8f2e9db5", "0c5409448d495007", "d66c268e002a2f56"},
 	}
-	text, err := os.ReadFile(file)
+	text, err := watch.ReadFile(file, watch.MaxSize)
 	return err == nil && slices.Contains(earlier[k], fingerprint(text))
 }
 

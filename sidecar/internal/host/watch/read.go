@@ -8,7 +8,8 @@ import (
 	"os"
 )
 
-// MaxSize is the maximum size of a file that is watched, in bytes. Larger ones count as unreadable.
+// MaxSize is the maximum size of a file that is watched, or read whole without a limit of its own, in bytes.
+// Larger ones count as unreadable.
 const MaxSize = 4 << 20
 
 // ErrTooLarge is returned by ReadFile for a file that is larger than its limit.

@@ -3,7 +3,6 @@ package php
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path"
 	"strings"
 	"sync"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"outrider/scripting/support/textfile"
+	"outrider/sidecar/internal/host/watch"
 	"outrider/sidecar/internal/source/folder"
 )
 
@@ -94,7 +94,7 @@ func (p *privateDirs) remember(file string, version folder.Version, rule access)
 }
 
 func readAccess(file string) (access, error) {
-	content, err := os.ReadFile(file)
+	content, err := watch.ReadFile(file, watch.MaxSize)
 	if err != nil {
 		return inherited, err
 	}
