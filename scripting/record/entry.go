@@ -84,29 +84,64 @@ func Write(to io.Writer, entries iter.Seq[Entry]) error {
 
 var errNoOutcome = errors.New("it has no outcome")
 
-// Parse reads a dump. Errors contain the line number. It ignores keys that it does not know: a newer
-// version may have written them.
+// Parse returns all entries of a dump; see [Reader].
 func Parse(from io.Reader) ([]Entry, error) {
-	var entries []Entry
-	lines := bufio.NewReader(from)
+	dump := Reader{From: from}
+	entries := slices.Collect(dump.All)
+	return entries, dump.Err
+}
+
+// A Reader reads a dump of any size, one entry at a time. It ignores keys that it does not know: a newer
+// version may have written them.
+type Reader struct {
+	From io.Reader
+	Err  error // why All has ended early, with the line number
+}
+
+// All yields the entries.
+func (r *Reader) All(yield func(Entry) bool) {
+	lines := bufio.NewReader(r.From)
 	for number, ended := 1, false; !ended; number++ {
-		line, err := lines.ReadBytes('\n') // as long as the largest request that limits.head allows
-		if err != nil && !errors.Is(err, io.EOF) {
-			return entries, err
-		}
-		ended = err != nil
-		if line = bytes.TrimSpace(line); len(line) == 0 {
-			continue
+		line, err := readLine(lines)
+		if ended = errors.Is(err, io.EOF); err != nil && !ended && !errors.Is(err, errLongLine) {
+			r.Err = err
+			return
 		}
 		var e Entry
-		err = json.Unmarshal(line, &e)
+		if err == nil || ended {
+			if line = bytes.TrimSpace(line); len(line) == 0 {
+				continue
+			}
+			err = json.Unmarshal(line, &e)
+		}
 		if err == nil && e.Decision.Outcome == "" {
 			err = errNoOutcome
 		}
 		if err != nil {
-			return nil, fmt.Errorf("line %d is not a recorded decision: %w; expected a file written by `outrider replay --save`", number, err)
+			r.Err = fmt.Errorf("line %d is not a recorded decision: %w; expected a file written by `outrider replay --save`", number, err)
+			return
 		}
-		entries = append(entries, e)
+		if !yield(e) {
+			return
+		}
 	}
-	return entries, nil
+}
+
+// maxOtherLine limits a line that does not begin as those of Write do, in bytes. Those can be as long as the
+// limits of heads and bodies allow.
+const maxOtherLine = 4 << 20
+
+var errLongLine = fmt.Errorf("it is longer than %d bytes", maxOtherLine)
+
+// readLine returns the next line. The error is io.EOF for the last one.
+func readLine(from *bufio.Reader) (line []byte, err error) {
+	for {
+		part, err := from.ReadSlice('\n')
+		if line = append(line, part...); !errors.Is(err, bufio.ErrBufferFull) {
+			return line, err
+		}
+		if len(line) > maxOtherLine && !bytes.HasPrefix(line, []byte(`{"id":`)) {
+			return nil, errLongLine
+		}
+	}
 }

@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"net"
 	"net/http"
 	"net/netip"
@@ -132,16 +132,14 @@ func Link(address, word string) (string, error) {
 	return "http://" + at + "/#in=" + word, err
 }
 
-// Decisions returns the recorded decisions of the script as JSON lines: all of them, or that of
+// Decisions calls read with the recorded decisions of the script as JSON lines: all of them, or that of
 // the request with the given id.
-func (c Client) Decisions(ctx context.Context, id string) ([]byte, error) {
+func (c Client) Decisions(ctx context.Context, id string, read func(lines io.Reader) error) error {
 	path := "/decisions"
 	if id != "" {
 		path += "?" + url.Values{"id": {id}}.Encode()
 	}
-	var lines []byte
-	err := c.do(ctx, call{method: http.MethodGet, path: path, timeout: decisionsTimeout}, &lines)
-	return lines, err
+	return c.receive(ctx, call{method: http.MethodGet, path: path, timeout: decisionsTimeout}, func(r *response) error { return read(r) })
 }
 
 // Explain returns what the sidecar would do with a hypothetical request.
@@ -171,39 +169,59 @@ type call struct {
 
 // do sends q and decodes the response into answer.
 func (c Client) do(ctx context.Context, q call, answer any) error {
+	return c.receive(ctx, q, func(r *response) error { return r.decode(answer) })
+}
+
+// receive sends q, and calls read unless the response is an error.
+func (c Client) receive(ctx context.Context, q call, read func(*response) error) error {
 	address, err := dialAddress(c.Address)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, q.timeout)
 	defer cancel()
-	response, err := c.send(ctx, q, address)
+	got, err := c.send(ctx, q, address)
 	if err != nil {
 		return unreachable(address, err)
 	}
-	defer response.Body.Close()
+	defer got.Body.Close()
 
-	limit := int64(maxResponse)
-	whole, ok := answer.(*[]byte)
-	if ok && response.StatusCode == http.StatusOK {
-		limit = math.MaxInt64 - 1
+	r := &response{Response: got, from: address}
+	switch got.StatusCode {
+	case http.StatusOK, q.alsoOK:
+		return read(r)
+	case http.StatusUnauthorized:
+		return unauthorizedError{r.refusal()}
 	}
-	text, err := io.ReadAll(io.LimitReader(response.Body, limit+1))
-	switch {
+	return r.refusal()
+}
+
+// response is a response whose body is read as it arrives, since a command may share the sidecar's memory limit.
+type response struct {
+	*http.Response
+
+	from   string
+	broken error // why the body cannot be read to its end
+}
+
+func (r *response) Read(p []byte) (int, error) {
+	n, err := r.Body.Read(p)
+	if err != nil && err != io.EOF { //nolint:errorlint // never wrapped
+		r.broken = unreachable(r.from, err)
+		return n, r.broken
+	}
+	return n, err
+}
+
+func (r *response) decode(into any) error {
+	body := &io.LimitedReader{R: r, N: maxResponse + 1}
+	switch err := jsonv2.UnmarshalRead(body, into, json.DefaultOptionsV1()); {
+	case r.broken != nil:
+		return r.broken
+	case body.N == 0:
+		return fmt.Errorf("the response of %s is larger than %d MiB", r.from, maxResponse>>20)
 	case err != nil:
-		return unreachable(address, err)
-	case int64(len(text)) > limit:
-		return fmt.Errorf("the response of %s is larger than %d MiB", address, limit>>20)
-	case response.StatusCode == http.StatusUnauthorized:
-		return unauthorizedError{responseError(address, response, text)}
-	case response.StatusCode != http.StatusOK && response.StatusCode != q.alsoOK:
-		return responseError(address, response, text)
-	case ok:
-		*whole = text
-		return nil
-	}
-	if err := json.Unmarshal(text, answer); err != nil {
-		return notOutrider(address, response)
+		return r.notOutrider()
 	}
 	return nil
 }
@@ -265,18 +283,21 @@ type unauthorizedError struct{ error }
 
 func (unauthorizedError) Is(target error) bool { return target == ErrUnauthorized }
 
-func responseError(address string, response *http.Response, text []byte) error {
+// refusal returns the error that the response describes.
+func (r *response) refusal() error {
 	var refused errorResponse
-	if err := json.Unmarshal(text, &refused); err != nil || refused.Text == "" {
-		return notOutrider(address, response)
-	}
-	if response.StatusCode == http.StatusUnprocessableEntity {
+	switch err := r.decode(&refused); {
+	case err != nil:
+		return err
+	case refused.Text == "":
+		return r.notOutrider()
+	case r.StatusCode == http.StatusUnprocessableEntity:
 		return fmt.Errorf("%w: %s", ErrRefused, refused.Text)
 	}
-	return fmt.Errorf("%s responded: %s", address, refused.Text)
+	return fmt.Errorf("%s responded: %s", r.from, refused.Text)
 }
 
-func notOutrider(address string, response *http.Response) error {
+func (r *response) notOutrider() error {
 	return fmt.Errorf("%s responded with %q, and does not seem to be outrider's admin listener: is admin.listen the same in this configuration?",
-		address, response.Status)
+		r.from, r.Status)
 }

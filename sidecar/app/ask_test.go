@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -103,7 +104,7 @@ func TestReplayAndShadowSendNoSubrequests(t *testing.T) {
 		return len(m) == 1 && m[0].From == "one" && m[0].To == "two"
 	})
 	entries, c := s.recorded()
-	if r, err := app.ReplayDecisions(c, c.Script.File, entries); err != nil || r.Moves.Moved+r.Moves.Unknown != 0 {
+	if r, err := app.ReplayDecisions(c, c.Script.File, slices.Values(entries)); err != nil || r.Moves.Moved+r.Moves.Unknown != 0 {
 		t.Errorf("replay: %+v, %v", r, err)
 	}
 	if row, left := cases.RowOf(&entries[0], nil); row.Replies["two"] == "" {

@@ -2,6 +2,7 @@ package app
 
 import (
 	"io"
+	"iter"
 
 	"outrider/scripting/record"
 	"outrider/sidecar/admin"
@@ -20,7 +21,7 @@ type Replay = explain.Replay
 func Explain(c *config.Config, q Question) (*admin.Explanation, error) { return explain.Offline(c, q) }
 
 // ReplayDecisions repeats recorded decisions with the script in file and the settings of c.
-func ReplayDecisions(c *config.Config, file string, entries []record.Entry) (*Replay, error) {
+func ReplayDecisions(c *config.Config, file string, entries iter.Seq[record.Entry]) (*Replay, error) {
 	return explain.ReplayDecisions(c, file, entries)
 }
 

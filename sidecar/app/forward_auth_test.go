@@ -111,7 +111,7 @@ func TestSubrequestCookiesReachTheClientSeparatelyAndAreNotRecorded(t *testing.T
 	if text := fmt.Sprint(entries); strings.Contains(text, "secret-") {
 		t.Errorf("a cookie was recorded: %s", text)
 	}
-	if r, err := app.ReplayDecisions(c, c.Script.File, entries); err != nil || r.Moves.Compared != 2 || r.Moves.Moved != 0 || r.Moves.Unknown != 0 {
+	if r, err := app.ReplayDecisions(c, c.Script.File, slices.Values(entries)); err != nil || r.Moves.Compared != 2 || r.Moves.Moved != 0 || r.Moves.Unknown != 0 {
 		t.Errorf("replay: %+v, %v", r, err)
 	}
 }

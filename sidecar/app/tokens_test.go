@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -141,13 +142,13 @@ func TestReplayUsesRecordedClaimsWithoutCallingTheIssuer(t *testing.T) {
 	s.as(s.client, "/x", i.token("ann", "admin"))
 	entries, c := s.recorded()
 	lookups := i.lookups.Load()
-	r, err := app.ReplayDecisions(c, c.Script.File, entries)
+	r, err := app.ReplayDecisions(c, c.Script.File, slices.Values(entries))
 	if err != nil || r.Moves.Moved != 0 || r.Moves.Unknown != 0 || i.lookups.Load() != lookups {
 		t.Errorf("replay: %+v, %v", r, err)
 	}
 	file := filepath.Join(t.TempDir(), "next.js")
 	writeFile(t, file, strings.Replace(byToken, "user.role", "user.email", 1))
-	if r, err = app.ReplayDecisions(c, file, entries); err != nil || r.Moves.Unknown != 1 {
+	if r, err = app.ReplayDecisions(c, file, slices.Values(entries)); err != nil || r.Moves.Unknown != 1 {
 		t.Errorf("replay with a claim that was not recorded: %+v, %v", r, err)
 	}
 }
@@ -281,7 +282,7 @@ func TestMissingKeysEndNoSession(t *testing.T) {
 		t.Errorf("outcomes: %v", got)
 	}
 	entries, c := s.recorded()
-	if r, err := app.ReplayDecisions(c, c.Script.File, entries); err != nil || r.Moves.Compared != 7 || r.Moves.Moved != 0 || r.Moves.Unknown != 0 {
+	if r, err := app.ReplayDecisions(c, c.Script.File, slices.Values(entries)); err != nil || r.Moves.Compared != 7 || r.Moves.Moved != 0 || r.Moves.Unknown != 0 {
 		t.Errorf("replay: %+v, %v", r, err)
 	}
 }

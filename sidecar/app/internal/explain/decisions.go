@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"slices"
 
 	"outrider/scripting"
@@ -41,7 +42,7 @@ type Replay struct {
 
 // ReplayDecisions repeats recorded decisions with the script in file and the settings of c. It
 // starts nothing.
-func ReplayDecisions(c *config.Config, file string, entries []record.Entry) (*Replay, error) {
+func ReplayDecisions(c *config.Config, file string, entries iter.Seq[record.Entry]) (*Replay, error) {
 	settings := routing.ScriptSettings(c)
 	settings.File, settings.Tests = file, []string{}
 	s, err := rollout.Subject(settings)
@@ -56,8 +57,8 @@ func ReplayDecisions(c *config.Config, file string, entries []record.Entry) (*Re
 	}
 	defer script.Close()
 	r := &Replay{Script: s.Source.Name, Version: script.Version()}
-	for i := range entries {
-		r.Moves.AddReplay(&entries[i], entries[i].Replay(script, fleet))
+	for e := range entries {
+		r.Moves.AddReplay(&e, e.Replay(script, fleet))
 	}
 	return r, nil
 }
