@@ -2,9 +2,11 @@ package admin
 
 import (
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"github.com/sirupsen/logrus"
+	"golang.org/x/sync/semaphore"
 )
 
 // Options configure a [Handler].
@@ -34,7 +36,7 @@ type Options struct {
 func Handler(o Options) http.Handler {
 	a := &api{
 		sidecar: o.Sidecar, hosts: newHosts(o.Hosts), tokens: newTokens(o.Log, o.Token, o.LocalToken), openReads: o.Loopback, edit: o.Edit,
-		sessions: o.Sessions, streams: make(chan struct{}, maxStreams),
+		sessions: o.Sessions, streams: make(chan struct{}, maxStreams), turns: semaphore.NewWeighted(maxTurns),
 	}
 	for reader := range a.snapshots {
 		a.snapshots[reader] = &snapshots{sidecar: o.Sidecar, reader: Reader(reader), edit: o.Edit}
@@ -53,9 +55,9 @@ func Handler(o Options) http.Handler {
 		{method: http.MethodGet, path: "/decisions", handle: a.decisions, needsToken: true},
 		{method: http.MethodGet, path: "/explain", handle: a.explainRecorded, needsToken: true},
 		{method: http.MethodGet, path: "/traffic", handle: a.traffic},
-		{method: http.MethodGet, path: "/events", handle: a.events},
-		{method: http.MethodGet, path: "/tap", handle: a.tap, needsToken: true},
-		{method: http.MethodGet, path: requestsPath, handle: a.requests, needsToken: true},
+		{method: http.MethodGet, path: "/events", handle: a.events, lasts: true},
+		{method: http.MethodGet, path: "/tap", handle: a.tap, needsToken: true, lasts: true},
+		{method: http.MethodGet, path: requestsPath, handle: a.requests, needsToken: true, lasts: true},
 		{method: http.MethodGet, path: "/failures", handle: a.failures, needsToken: true},
 		{method: http.MethodDelete, path: requestsPath, handle: a.clearRequests},
 		{method: http.MethodPost, path: "/session", handle: a.createSession, readsBody: true, public: true},
@@ -97,6 +99,8 @@ type api struct {
 	sessions  *Sessions
 	snapshots [Operator + 1]*snapshots
 	streams   chan struct{} // limits the number of open event streams
+	turns     *semaphore.Weighted
+	copies    atomic.Int64 // of recorded requests, which assertions hold
 }
 
 func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -111,6 +115,10 @@ func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if !a.isOpenRead(found) || a.isSignedIn(r, found) || a.tokens.accepts(r) {
 		r = withReader(r, Operator)
+	}
+	if found.takesTurns() {
+		a.inTurn(w, r, found.handle)
+		return
 	}
 	found.handle(w, r)
 }
@@ -127,7 +135,7 @@ func (a *api) authorize(r *http.Request) (route, *errorResponse) {
 		return route{}, refused
 	}
 	if r.ContentLength > maxBody {
-		return route{}, tooLarge()
+		return route{}, tooLarge(maxBody)
 	}
 	if unknown != nil {
 		return route{}, unknown

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -82,16 +81,6 @@ func (o *Override) UnmarshalJSON(text []byte) error {
 	var err error
 	o.Decision, err = json.Marshal(all)
 	return err
-}
-
-// decodeStrictly decodes a value, unless it is missing. Unknown names are errors.
-func decodeStrictly(text json.RawMessage, into any) error {
-	if text == nil {
-		return nil
-	}
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.DisallowUnknownFields()
-	return decoder.Decode(into)
 }
 
 // MarshalJSON implements json.Marshaler.

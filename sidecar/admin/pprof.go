@@ -11,8 +11,8 @@ func pprofRoutes() routes {
 	const root = "/debug/pprof/"
 	all := routes{
 		{method: http.MethodGet, path: root, handle: pprof.Index, needsToken: true, tokenOnly: true},
-		{method: http.MethodGet, path: root + "profile", handle: pprof.Profile, needsToken: true, tokenOnly: true},
-		{method: http.MethodGet, path: root + "trace", handle: pprof.Trace, needsToken: true, tokenOnly: true},
+		{method: http.MethodGet, path: root + "profile", handle: pprof.Profile, needsToken: true, tokenOnly: true, lasts: true},
+		{method: http.MethodGet, path: root + "trace", handle: pprof.Trace, needsToken: true, tokenOnly: true, lasts: true},
 		{method: http.MethodGet, path: root + "symbol", handle: pprof.Symbol, needsToken: true, tokenOnly: true},
 	}
 	for _, name := range []string{"allocs", "block", "goroutine", "heap", "mutex", "threadcreate"} {

@@ -70,19 +70,24 @@ func (a *api) requests(w http.ResponseWriter, r *http.Request) {
 		newError(http.StatusUnprocessableEntity, "headers, queries and bodies are not kept: %s", allowOverrides).write(w)
 		return
 	}
-	switch s, err := a.await(r.Context(), want); {
-	case err != nil:
+	found := &tally{want: want, matches: matches{copies: &a.copies}}
+	defer found.matches.release()
+	s, err := a.await(r.Context(), found)
+	if err != nil {
 		newError(http.StatusUnprocessableEntity, "%v", err).write(w)
-	case s.Error != "":
-		writeJSON(w, http.StatusNotFound, s)
-	default:
-		writeJSON(w, http.StatusOK, s)
+		return
 	}
+	status := http.StatusOK
+	if s.Error != "" {
+		status = http.StatusNotFound
+	}
+	writeJSON(w, status, listedStatus{listing{found, a.sidecar, s}, s})
 }
 
-// await returns the recorded requests as soon as their number is final: it is the expected one, too
+// await returns the verdict as soon as the number of requests is final: it is the expected one, too
 // large, or the time is over. Since more requests could match, a count of 0 always takes that time.
-func (a *api) await(ctx context.Context, want *assertion) (*RequestsStatus, error) {
+func (a *api) await(ctx context.Context, found *tally) (*RequestsStatus, error) {
+	want := found.want
 	limit, look := time.NewTimer(want.Timeout), time.NewTicker(countInterval)
 	defer limit.Stop()
 	defer look.Stop()
@@ -90,11 +95,11 @@ func (a *api) await(ctx context.Context, want *assertion) (*RequestsStatus, erro
 	if err == nil && e.Clusters != nil {
 		err = cmp.Or(CheckCluster(want.Cluster, e.Clusters), CheckHostPattern(want.Host, e.Clusters))
 	}
-	found := tally{want: want, cleared: e.Cleared}
+	found.cleared = e.Cleared
 	for over := false; err == nil; e, err = evidenceOf(a.sidecar, found.last) {
 		found.add(&e)
 		if s, err := found.verdict(over); s != nil || err != nil {
-			if s != nil && len(s.Requests)+len(s.InProgress) == 0 && e.Bypass != nil {
+			if s != nil && found.found()+len(s.InProgress) == 0 && e.Bypass != nil {
 				s.Warning = e.Bypass(want.Cluster, want.Host)
 			}
 			return s, err

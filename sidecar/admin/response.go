@@ -1,8 +1,10 @@
 package admin
 
 import (
-	"bytes"
+	"bufio"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"fmt"
 	"net/http"
 )
@@ -33,20 +35,38 @@ func (f *errorResponse) write(w http.ResponseWriter) {
 	writeJSON(w, f.status, f)
 }
 
-// writeJSON writes body as indented JSON, for readers of curl's output. It sends nothing before
-// the encoding has succeeded.
+// writeJSON writes body as indented JSON, for readers of curl's output. It sends the text while it
+// encodes it, so a long response takes no more memory than a short one.
 func writeJSON(w http.ResponseWriter, status int, body any) {
-	var text bytes.Buffer
-	encoder := json.NewEncoder(&text)
-	encoder.SetEscapeHTML(false) // nosniff prevents browsers from treating it as HTML
-	encoder.SetIndent("", "  ")
-	if err := encoder.Encode(body); err != nil {
+	to := &jsonResponse{to: w, status: status}
+	text := bufio.NewWriter(to)
+	// HTML needs no escapes, since nosniff prevents browsers from treating the response as HTML.
+	err := jsonv2.MarshalWrite(text, body, json.DefaultOptionsV1(), jsontext.EscapeForHTML(false), jsontext.WithIndent("  "))
+	switch {
+	case err == nil:
+		_ = text.WriteByte('\n')
+		_ = text.Flush() // fails only if the client is gone
+	case !to.begun:
 		newError(http.StatusInternalServerError, "this response cannot be encoded as JSON: %v", err).write(w)
-		return
+	default:
+		panic(http.ErrAbortHandler) // the client is gone, or must not take a part for the whole
 	}
-	w.Header().Set("Content-Type", "application/json")
-	w.WriteHeader(status)
-	_, _ = w.Write(text.Bytes()) // fails only if the client is gone
+}
+
+// jsonResponse sends the head of a response with the first part of its body.
+type jsonResponse struct {
+	to     http.ResponseWriter
+	status int
+	begun  bool
+}
+
+func (r *jsonResponse) Write(text []byte) (int, error) {
+	if !r.begun {
+		r.begun = true
+		r.to.Header().Set("Content-Type", "application/json")
+		r.to.WriteHeader(r.status)
+	}
+	return r.to.Write(text)
 }
 
 func writeText(w http.ResponseWriter, status int, text string) {

@@ -14,6 +14,7 @@ type route struct {
 
 	needsToken bool // reveals request data, so it needs the token even from loopback
 	readsBody  bool // the handler reads the body; for other write requests it must be empty
+	lasts      bool // the handler may wait or stream for minutes, and bounds its own memory
 	public     bool // reveals nothing about the sidecar, or authorizes the sender itself
 	static     bool // a file of the dashboard, which is the same for all sidecars
 	tokenOnly  bool // needs the token; a signed-in browser is not enough

@@ -135,7 +135,7 @@ func (a *api) invite(w http.ResponseWriter, _ *http.Request) {
 
 func (a *api) createSession(w http.ResponseWriter, r *http.Request) {
 	var entry SessionRequest
-	refused := readJSON(w, r, &entry)
+	refused := readJSONUpTo(w, r, &entry, maxSmallBody)
 	if refused == nil {
 		refused = a.authorizeSession(r, entry.Word)
 	}

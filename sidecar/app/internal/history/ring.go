@@ -1,6 +1,7 @@
 package history
 
 import (
+	"iter"
 	"sync"
 	"time"
 )
@@ -49,4 +50,60 @@ func (r *ring) visit(after uint64, see func(*requestRecord)) (lost time.Time) {
 		f.mu.Unlock()
 	}
 	return time.Time{}
+}
+
+// A cursor reads a snapshot of a ring from the oldest record on, while new ones may overwrite it.
+type cursor struct {
+	ring
+
+	position uint64
+	after    uint64    // serial number of the last record that was read or skipped
+	lost     time.Time // if some records were overwritten, a time before which they began
+}
+
+// cursorAfter returns a cursor for the records after a serial number.
+func (r *ring) cursorAfter(serial uint64) *cursor {
+	most := min(r.added, uint64(len(r.slots)), r.newest-min(serial, r.newest))
+	return &cursor{ring: *r, position: r.added - most, after: serial}
+}
+
+// next returns what read makes of the next record while it holds its lock, and its serial number, which is 0 at the end.
+func (c *cursor) next[T any](read func(*requestRecord) T) (value T, serial uint64) {
+	for ; serial == 0 && c.position < c.added; c.position++ {
+		f := &c.slots[c.position%uint64(len(c.slots))]
+		f.mu.Lock()
+		if f.Serial > c.after && f.Serial <= c.newest {
+			if f.previous > c.after {
+				c.lost = f.recorded
+			}
+			value, serial, c.after = read(f), f.Serial, f.Serial
+		}
+		f.mu.Unlock()
+	}
+	if serial == 0 && c.after < c.newest {
+		c.lost = time.Now()
+	}
+	return value, serial
+}
+
+// merge yields what read makes of the records of two cursors, in the order of their serial numbers. It holds no
+// lock while it yields.
+func merge[T any](a, b *cursor, read func(*requestRecord) T) iter.Seq[T] {
+	return func(yield func(T) bool) {
+		ofA, serialA := a.next(read)
+		ofB, serialB := b.next(read)
+		for serialA != 0 || serialB != 0 {
+			if serialB == 0 || serialA != 0 && serialA < serialB {
+				if !yield(ofA) {
+					return
+				}
+				ofA, serialA = a.next(read)
+				continue
+			}
+			if !yield(ofB) {
+				return
+			}
+			ofB, serialB = b.next(read)
+		}
+	}
 }

@@ -1,7 +1,9 @@
 package history
 
 import (
+	"cmp"
 	"encoding/json"
+	"slices"
 
 	"outrider/sidecar/admin"
 )
@@ -14,11 +16,19 @@ func (t *Requests) Tap(after uint64, filter *admin.Filter) admin.TapStatus {
 	if after > t.view().last {
 		after = 0 // the number comes from a ring that a reload has replaced
 	}
-	var s admin.TapStatus
-	s.Requests, s.Last = t.After(after, filter)
-	if more := len(s.Requests) - maxTapped; more > 0 {
-		s.Requests, s.Missed = s.Requests[more:], more
+	all, last := t.After(after)
+	s := admin.TapStatus{Last: last}
+	for r := range all {
+		switch {
+		case !filter.Matches(&r):
+		case len(s.Requests) < maxTapped:
+			s.Requests = append(s.Requests, r)
+		default:
+			s.Requests[s.Missed%maxTapped] = r
+			s.Missed++
+		}
 	}
+	slices.SortFunc(s.Requests, func(a, b admin.TappedRequest) int { return cmp.Compare(a.Serial, b.Serial) })
 	return s
 }
 
