@@ -419,3 +419,29 @@ func TestHealthCheckUsesUpOnlyAnOverrideThatNamesItsPath(t *testing.T) {
 		}
 	}
 }
+
+func TestOverridesTakeAnEighthOfTheMemory(t *testing.T) {
+	t.Parallel()
+	for name, row := range map[string]struct {
+		override    string
+		least, most int
+	}{
+		"small ones": {`{"match": {"path": "/a", "headers": {"x-test": "7"}}, "respond": {"status": 503}}`, 1000, 1000},
+		"bodies":     {`{"respond": {"status": 200, "body": "` + strings.Repeat("x", 64<<10) + `"}}`, 100, 128},
+		"conditions": {`{"match": {"json": {"a": "` + strings.Repeat("x", 512<<10) + `"}}, "respond": {"status": 200}}`, 12, 16},
+	} {
+		s := start(t, twoClusters(newBackends(t, "one"), newBackends(t, "two"), seldom)+"dev: true\n", func(o *app.Options) { o.Memory = 64 << 20 })
+		s.log.logger.SetOutput(io.Discard)
+		var err error
+		for err == nil {
+			_, err = s.tryOverride(row.override)
+		}
+		if n := len(s.Overrides()); n < row.least || n > row.most || !strings.Contains(err.Error(), "outrider override --clear") {
+			t.Errorf("%s: after %d: %v", name, n, err)
+		}
+		if _, err := s.RemoveOverrides(1); err != nil {
+			t.Fatal(err)
+		}
+		s.override(row.override)
+	}
+}

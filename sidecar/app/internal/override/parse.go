@@ -58,7 +58,21 @@ func newOverride(wanted *admin.Override, clusters, selectable []string) (*overri
 	if o.effect = describeEffect(&o.decision, wanted.To); o.effect == "" {
 		return nil, errors.New("this override has no effect: add respond, fault, to, cluster, path, requestHeaders, responseHeaders, timeout or limit")
 	}
+	o.public, o.size = o.match.WithoutValues(), sizeOf(o, wanted.Decision)
 	return o, nil
+}
+
+// sizeOf estimates the memory of an override from its texts and the number of their parts.
+func sizeOf(o *override, decision []byte) int64 {
+	const (
+		fixed = 2 << 10
+		part  = 256 // a condition or a header, in the lists and maps that hold it
+	)
+	parts := len(o.inHead) + len(o.inBody) + len(o.decision.RequestHeaders) + len(o.decision.ResponseHeaders) + len(o.decision.ResponseEdits)
+	if r := o.decision.Respond; r != nil {
+		parts += len(r.Header)
+	}
+	return int64(fixed + parts*part + len(o.match.String()) + len(o.effect) + len(decision))
 }
 
 func checkOverrideMatch(m *admin.OverrideMatch, clusters []string) error {
