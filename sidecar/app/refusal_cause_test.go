@@ -26,7 +26,7 @@ func TestTheSummaryNamesTheCauseOfARefusal(t *testing.T) {
 	}
 	for _, row := range []struct{ request, want string }{
 		{post(`{"spam":1}`), "503 done (respond) : <nil>"},
-		{post(`"` + strings.Repeat("x", 600<<10) + `"`), "503 proxy/route () proxy_internal_response: no memory for the request body (limits.buffers)"},
+		{post(`{"a":"` + strings.Repeat("x", 600<<10) + `"}`), "503 proxy/route () proxy_internal_response: no memory for the request body (limits.buffers)"},
 		{post(`{,}`), "400 client/route () http_request_error: the request body cannot be read for routing."},
 		{strings.TrimSuffix(post(`{"spam":1}`), "}"), "0 client/route () connection_terminated: the client is gone"},
 		{"GET /a/../admin HTTP/1.1\r\nHost: a\r\n\r\n", "400 client/route (respond) http_request_error: the path is ambiguous"},
