@@ -206,7 +206,7 @@ type response struct {
 
 func (r *response) Read(p []byte) (int, error) {
 	n, err := r.Body.Read(p)
-	if err != nil && err != io.EOF { //nolint:errorlint // never wrapped
+	if err != nil && err != io.EOF {
 		r.broken = unreachable(r.from, err)
 		return n, r.broken
 	}

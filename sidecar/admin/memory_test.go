@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+
+	"outrider/integration/testkit/faketime"
 )
 
 // numbered returns n requests, of which every second one has failed.
@@ -98,7 +100,7 @@ func TestRequestsThatHoldMemoryTakeTurns(t *testing.T) {
 		{http.MethodGet, "/status", "", maxTurns},
 		{http.MethodPost, "/explain", strings.Repeat(" ", maxBody-2) + "{}", 1},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		faketime.Test(t, func(t *testing.T) {
 			handler := Handler(Options{Sidecar: &far{recorded: seen}, Token: token, Log: silent()})
 			statusOf := func(method, path, body string) int {
 				w := httptest.NewRecorder()
