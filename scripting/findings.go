@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/dop251/goja/ast"
+
 	"outrider/scripting/internal/analysis/lint"
+	"outrider/scripting/support/headroom"
 	"outrider/scripting/support/spelling"
 )
 
@@ -14,17 +17,22 @@ import (
 const unlessGuard = "if the script checks no access, set script.guard: false"
 
 // review reports what the analysis has found: as an error if the options refuse it, and otherwise as warnings.
-func (s *Script) review(found *lint.Findings) error {
-	if err := errors.Join(s.refuseIneffective(found.Warnings), s.checkUnlisted(found.Flow)); err != nil {
+func (s *Script) review(job *headroom.Job) error {
+	found := s.found
+	if err := errors.Join(s.refuseIneffective(found.Warnings), s.checkUnlisted()); err != nil {
 		return err
 	}
 	if s.options.Guard {
 		s.warnOfEmpty()
-		s.warnOfUnset(found.Flow)
+		s.warnOfUnset()
 	} else if found.Login.Line > 0 && len(s.options.Secrets) == 0 { // with secrets, guard: false is a deliberate choice
 		s.warnf("%s responds with 401, but script.guard is false, so a client may get in by making the script fail; remove script.guard", s.source.Place(found.Login))
 	}
-	s.warnOfFindings(found)
+	tree, err := s.source.Parse(job) // compile has rewritten its own
+	if err != nil {
+		return err
+	}
+	s.warnOfFindings(found, s.findFailures(tree))
 	return nil
 }
 
@@ -43,12 +51,12 @@ func (s *Script) refuseIneffective(findings []lint.Warning) error {
 }
 
 // warnOfFindings lists the findings, and notes the first one by which every request fails.
-func (s *Script) warnOfFindings(found *lint.Findings) {
+func (s *Script) warnOfFindings(found *lint.Findings, failures []lint.Warning) {
 	if i := slices.IndexFunc(found.Literals, func(l lint.Literal) bool { return l.Mistake != "" }); i >= 0 && found.AlwaysInvalid {
 		s.failsEveryRequest = s.source.ErrorAt(s.source.At(found.Literals[i].At), "every request fails, because route returns no valid decision: "+found.Literals[i].Mistake)
 	}
 	s.warnOfUnknownLiterals(found.Literals)
-	for _, w := range append(found.Warnings, s.findFailures(found)...) {
+	for _, w := range slices.Concat(found.Warnings, failures) {
 		if w.Missing != "" {
 			s.missing = append(s.missing, Missing{What: w.Missing, Message: s.source.Place(w.At) + ": " + w.Message})
 		}
@@ -79,7 +87,7 @@ func (s *Script) warnOfUnknownLiterals(literals []lint.Literal) {
 
 // findFailures finds nothing if the script has replaced a global object that the check reads, such as
 // console, by another value.
-func (s *Script) findFailures(found *lint.Findings) (warnings []lint.Warning) {
+func (s *Script) findFailures(tree *ast.Program) (warnings []lint.Warning) {
 	rt := s.acquire()
 	if rt == nil {
 		return nil
@@ -91,7 +99,7 @@ func (s *Script) findFailures(found *lint.Findings) (warnings []lint.Warning) {
 		}
 		s.release(rt)
 	}()
-	return lint.FindFailures(s.source, found.Body, found.RouteFunction, lint.Environment{
+	return lint.FindFailures(s.source, tree, lint.Environment{
 		Realm: &rt.Realm, Clusters: s.options.Configured, Tokens: s.options.Tokens, Throttle: s.throttle, Data: s.data, Ranges: s.ranges,
 	})
 }

@@ -26,6 +26,7 @@ const (
 	maxHeapGrowth = 128 << 20
 	heapInUse     = "/memory/classes/heap/objects:bytes" // live objects, and dead ones not yet swept
 	heapLive      = "/gc/heap/live:bytes"                // objects that survived the last garbage collection
+	heapAllocated = "/gc/heap/allocs:bytes"              // all objects so far
 	memoryShare   = 4                                    // a call may use 1/memoryShare of the process's memory limit
 )
 

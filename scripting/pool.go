@@ -7,6 +7,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"outrider/scripting/internal/engine/srcfile"
+	"outrider/scripting/support/headroom"
 )
 
 const (
@@ -262,13 +265,19 @@ func (s *Script) addRuntime() bool {
 	return false
 }
 
-// buildPermanent creates the permanent runtimes when the script is loaded.
-func (s *Script) buildPermanent() error {
+// buildPermanent creates the permanent runtimes when the script is loaded. It leaves room for one more, as a trial needs.
+func (s *Script) buildPermanent(job *headroom.Job) error {
+	each := runtimeMemory + s.source.Tokens*srcfile.RuntimeMemory
 	for i := range s.pool.permanent {
+		job.Grow(each)
+		before := readMetric(heapAllocated)
 		if err := <-s.build(i).built; err != nil {
 			return err
 		}
+		kept := (readMetric(heapAllocated) - before) * 2 / 3 // the rest is typically garbage
+		each = int64(min(kept, s.watchdog.heap.growth))
 	}
+	job.Grow(each)
 	return nil
 }
 

@@ -80,7 +80,7 @@ func (t *Trial) Observe(r Request, m CallOptions) Observation {
 	t.script.observed = &o
 	defer func() { t.script.observed = nil }()
 	o.Decision = t.Decide(r, m)
-	for _, path := range t.script.comparedPaths {
+	for _, path := range t.script.found.Paths {
 		o.Compared = append(o.Compared, Prefix{Path: path, Secret: t.script.isSecretPrefix(path)})
 	}
 	return o

@@ -28,7 +28,7 @@ func ListImports(entry string) []Import {
 	if err != nil {
 		return nil
 	}
-	b := &build{location: at, name: filepath.Base(at.entry)}
+	b := &build{location: at, name: filepath.Base(at.entry), packages: make(map[string]bool)}
 	code, err := readFile(at.entry)
 	if err != nil || b.allowDirs(nil) != nil {
 		return nil
@@ -37,7 +37,12 @@ func ListImports(entry string) []Import {
 	if err != nil {
 		return nil
 	}
-	return b.scan(text)
+	var imports []Import
+	_ = b.limited(code, func() error { // Build says why
+		imports = b.scan(text)
+		return nil
+	})
+	return imports
 }
 
 // scan collects the imports that esbuild resolves. It accepts syntax that the engine does not, such as
@@ -54,7 +59,7 @@ func (b *build) scan(text string) []Import {
 		imports = append(imports, found)
 		return api.OnResolveResult{External: found.Path == ""}, nil
 	}
-	api.Build(api.BuildOptions{
+	b.buildWithinMemory(api.BuildOptions{
 		EntryPoints: []string{b.entry}, AbsWorkingDir: b.dir, Bundle: true,
 		Platform: api.PlatformNeutral, LogLevel: api.LogLevelSilent, TsconfigRaw: "{}",
 		Plugins: []api.Plugin{{Name: "outrider", Setup: func(p api.PluginBuild) {

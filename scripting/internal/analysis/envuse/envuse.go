@@ -43,11 +43,12 @@ func Find(graph *flow.Graph, secrets []string) []Use {
 	return f.uses
 }
 
-// Expressions returns the expressions of uses with their indexes.
-func Expressions(uses []Use) map[ast.Expression]int {
+// Detach returns the expressions of uses with their indexes. It leaves only their positions in the uses, which then
+// neither keep the syntax tree nor change with it.
+func Detach(uses []Use) map[ast.Expression]int {
 	indexes := make(map[ast.Expression]int)
 	for i, use := range uses {
-		indexes[use.At] = i
+		indexes[use.At], uses[i].At = i, &ast.Identifier{Idx: use.At.Idx0()}
 	}
 	return indexes
 }

@@ -8,21 +8,29 @@ import (
 
 // A cell is the set of values of an expression, a variable or a property. It only grows.
 type cell struct {
-	values   []Value
+	values   []valueID
 	watchers []*watcher
 	spread   bool // it stands for any number of arguments
+	final    bool // it gets no further values, so it need not remember its watchers
+	declared bool // it is a property that a literal names
 
 	literals, functions, containers uint8 // numbers of such values
-	lastContainer                   ast.Expression
+	lastContainer                   valueID
 }
 
-// A watcher is a function that gets each value of a cell once.
+// A valueID is an index in Graph.values. The cells of a library have hundreds of thousands of values together.
+type valueID int32
+
+// A watcher gets each value of a cell once.
 type watcher struct {
 	cell    *cell
 	receive func(Value)
-	seen    int // number of values that it has got
+	seen    int32 // number of values that it has got
 	pending bool
 }
+
+// stepMemory is what a node, a watcher or the cell of an expression typically takes, in bytes.
+const stepMemory = 96
 
 // A cell tells only so many values of a kind apart, which bounds the work for a large table or library.
 const (
@@ -30,30 +38,54 @@ const (
 	maxObjects  = 8 // functions, and containers
 )
 
-// A member is a value in a cell.
-type member struct {
-	cell  *cell
-	value Value
+// idOf returns the number of a value, and gives it one on first use.
+func (g *Graph) idOf(v Value) valueID {
+	if v.Node != nil {
+		return v.id
+	}
+	id, known := g.named[v]
+	if !known {
+		id = valueID(len(g.values))
+		g.values, g.named[v] = append(g.values, v), id
+	}
+	return id
+}
+
+// create returns a final cell with the value that an expression creates.
+func (g *Graph) create(kind Kind, e ast.Expression) *cell {
+	id := valueID(len(g.values))
+	g.values = append(g.values, Value{Kind: kind, id: id, Node: e})
+	return &cell{values: []valueID{id}, final: true}
+}
+
+func (g *Graph) valuesIn(c *cell) []Value {
+	values := slices.Grow([]Value(nil), len(c.values))
+	for _, id := range c.values {
+		values = append(values, g.values[id])
+	}
+	return values
 }
 
 func (g *Graph) add(c *cell, v Value) {
+	id := g.idOf(v)
 	switch {
-	case g.members[member{c, v}]:
+	case slices.Contains(c.values, id):
 		return
 	case v.Kind == Container && c.containers == maxObjects:
-		g.merge(g.containers[v.Node], g.containers[c.lastContainer])
+		g.merge(g.containers[v.Node], g.containers[g.values[c.lastContainer].Node])
 		return
 	case v.Kind == Function && c.functions == maxObjects, v.Kind == Literal && c.literals == maxLiterals:
 		g.add(c, summaryOf(v))
 		return
 	case v.Kind == Container:
-		c.containers, c.lastContainer = c.containers+1, v.Node
+		c.containers, c.lastContainer = c.containers+1, id
 	case v.Kind == Function:
 		c.functions++
 	case v.Kind == Literal:
 		c.literals++
 	}
-	c.values, g.members[member{c, v}] = append(c.values, v), true
+	g.job.Grow(8)
+	c.values = append(c.values, id)
 	for _, w := range c.watchers {
 		g.schedule(w)
 	}
@@ -70,12 +102,15 @@ func summaryOf(v Value) Value {
 // watch has solve call a function with each value that a cell has or will have.
 func (g *Graph) watch(c *cell, receive func(Value)) {
 	w := &watcher{cell: c, receive: receive}
-	c.watchers = append(c.watchers, w)
+	g.job.Grow(stepMemory)
+	if !c.final {
+		c.watchers = append(c.watchers, w)
+	}
 	g.schedule(w)
 }
 
 func (g *Graph) schedule(w *watcher) {
-	if !w.pending && w.seen < len(w.cell.values) {
+	if !w.pending && int(w.seen) < len(w.cell.values) {
 		w.pending, g.pending = true, append(g.pending, w)
 	}
 }
@@ -84,16 +119,16 @@ func (g *Graph) schedule(w *watcher) {
 func (g *Graph) solve() {
 	for len(g.pending) > 0 {
 		w := g.pending[0]
-		g.pending = g.pending[1:]
-		for ; w.seen < len(w.cell.values); w.seen++ {
-			w.receive(w.cell.values[w.seen])
+		g.pending[0], g.pending = nil, g.pending[1:]
+		for ; int(w.seen) < len(w.cell.values); w.seen++ {
+			w.receive(g.values[w.cell.values[w.seen]])
 		}
 		w.pending = false
 	}
 }
 
 // constant returns a new cell with one value.
-func (g *Graph) constant(kind Kind) *cell { return &cell{values: []Value{{Kind: kind}}} }
+func (g *Graph) constant(kind Kind) *cell { return &cell{values: []valueID{g.idOf(Value{Kind: kind})}} }
 
 // flow gives a cell all values of another.
 func (g *Graph) flow(from, to *cell) { g.watch(from, func(v Value) { g.add(to, v) }) }
@@ -135,11 +170,11 @@ func (g *Graph) withDefault(given, otherwise *cell, coversEmpty bool) *cell {
 
 // isEmptyText reports whether a cell is that of an empty string in the code. As a default, that says that an
 // empty value is intended.
-func (c *cell) isEmptyText() bool {
+func (g *Graph) isEmptyText(c *cell) bool {
 	if len(c.values) != 1 {
 		return false
 	}
-	text, ok := c.values[0].Node.(*ast.StringLiteral)
+	text, ok := g.values[c.values[0]].Node.(*ast.StringLiteral)
 	return ok && text.Value == ""
 }
 

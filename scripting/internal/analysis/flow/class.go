@@ -16,7 +16,7 @@ func (g *Graph) class(e *ast.ClassLiteral) *cell {
 		case *ast.FieldDefinition:
 			g.store(this, keyOf(m.Key), g.cellOf(m.Initializer))
 		case *ast.MethodDefinition:
-			c.declared[keyOf(m.Key)] = true
+			g.property(c, keyOf(m.Key)).declared = true
 			g.store(this, keyOf(m.Key), g.bind(m.Kind, m.Body, this))
 		}
 	}

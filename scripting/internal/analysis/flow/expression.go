@@ -14,6 +14,7 @@ func (g *Graph) cellOf(e ast.Expression) *cell {
 	}
 	c := g.cells[e]
 	if c == nil {
+		g.job.Grow(stepMemory)
 		c = g.evaluate(e)
 		g.cells[e] = c
 	}
@@ -33,10 +34,10 @@ func (g *Graph) evaluate(e ast.Expression) *cell {
 	case *ast.Identifier:
 		return g.identifier(e)
 	case *ast.StringLiteral, *ast.RegExpLiteral:
-		return &cell{values: []Value{{Kind: Literal, Node: e}}}
+		return g.create(Literal, e)
 	case *ast.NumberLiteral:
-		if v := (Value{Kind: Literal, Node: e}); v.Status() != 0 {
-			return &cell{values: []Value{v}}
+		if (Value{Node: e}).Status() != 0 {
+			return g.create(Literal, e)
 		}
 		return g.constant(Fixed)
 	case *ast.BooleanLiteral, *ast.NullLiteral:
@@ -47,7 +48,7 @@ func (g *Graph) evaluate(e ast.Expression) *cell {
 		return result
 	case *ast.FunctionLiteral, *ast.ArrowFunctionLiteral:
 		g.functionOf(e)
-		return &cell{values: []Value{{Kind: Function, Node: e}}}
+		return g.create(Function, e)
 	case *ast.ArrayLiteral:
 		return g.array(e)
 	case *ast.ObjectLiteral:
@@ -133,7 +134,7 @@ func (g *Graph) binary(operator token.Token, left, right *cell) *cell {
 	result := new(cell)
 	switch operator {
 	case token.LOGICAL_OR, token.COALESCE:
-		return g.withDefault(left, right, operator == token.LOGICAL_OR || right.isEmptyText())
+		return g.withDefault(left, right, operator == token.LOGICAL_OR || g.isEmptyText(right))
 	case token.LOGICAL_AND:
 		g.flow(left, result)
 		g.flow(right, result)

@@ -8,6 +8,22 @@ import (
 	"outrider/scripting/internal/engine/srcfile"
 )
 
+// connectAll connects some nodes and all that they contain, except the rows that a long table can do without.
+func (g *Graph) connectAll(nodes any) {
+	srcfile.Walk(nodes, func(node any) bool {
+		g.connect(node)
+		switch n := node.(type) {
+		case *ast.ArrayLiteral:
+			g.connectAll(sample(n.Value))
+		case *ast.ObjectLiteral:
+			g.connectAll(sample(n.Value))
+		default:
+			return true
+		}
+		return false
+	})
+}
+
 // connect adds the flows that a node causes.
 func (g *Graph) connect(node any) {
 	for _, binding := range srcfile.DeclaredBy(node) {
@@ -101,7 +117,7 @@ func (g *Graph) assign(target ast.Expression, from *cell) {
 // assignWithDefault is assign for a target that may have a default.
 func (g *Graph) assignWithDefault(target ast.Expression, from *cell, otherwise ast.Expression) {
 	if otherwise != nil {
-		from = g.withDefault(from, g.cellOf(otherwise), g.cellOf(otherwise).isEmptyText())
+		from = g.withDefault(from, g.cellOf(otherwise), g.isEmptyText(g.cellOf(otherwise)))
 	}
 	g.assign(target, from)
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/dop251/goja"
+
+	"outrider/scripting/support/headroom"
 )
 
 // MaxDepth limits the nesting of data, because reading it is recursive.
@@ -21,9 +23,10 @@ type jsonParser struct {
 	js      *goja.Runtime // only for plain values, which belong to no runtime
 	lengths []int32       // of the lists and objects that are still to come
 
-	missing *bool              // only for ParseTracked
-	texts   map[string]Value   // only for ParseShared
-	shapes  map[string]*Object // only for ParseShared
+	missing *bool                 // only for ParseTracked
+	texts   map[string]goja.Value // only for ParseShared
+	shapes  map[string]*Object    // only for ParseShared
+	job     *headroom.Job         // only for ParseShared
 }
 
 // ParseTracked parses valid JSON for one request. Its objects note which properties are read, and set
@@ -35,8 +38,8 @@ func ParseTracked(text string, missing *bool) Value {
 
 // ParseShared parses valid JSON into values that all runtimes can read at once. Equal strings, and the
 // keys of similar objects, are stored once.
-func ParseShared(text string) Value {
-	p := jsonParser{JSONScanner: ScanJSON(text, maxCopied), js: new(goja.Runtime), lengths: lengthsIn(text), texts: make(map[string]Value), shapes: make(map[string]*Object)}
+func ParseShared(text string, job *headroom.Job) Value {
+	p := jsonParser{JSONScanner: ScanJSON(text, maxCopied), js: new(goja.Runtime), lengths: lengthsIn(text), job: job, texts: make(map[string]goja.Value), shapes: make(map[string]*Object)}
 	return p.next()
 }
 
@@ -59,10 +62,19 @@ func lengthsIn(text string) (lengths []int32) {
 	return lengths
 }
 
+// What the parts of parsed JSON take, in bytes.
+const (
+	containerMemory = 80
+	memberMemory    = 56
+	textMemory      = 96 // beside its characters, if the string is new
+	keyMemory       = 64 // in the index of an object
+)
+
 // nextLength returns the length of the list or object that has just begun.
 func (p *jsonParser) nextLength() int32 {
 	length := p.lengths[0]
 	p.lengths = p.lengths[1:]
+	p.job.Grow(int64(length)*memberMemory + containerMemory)
 	return length
 }
 
@@ -99,12 +111,14 @@ func (p *jsonParser) object() Value {
 		}
 		r.Keys, r.Values = append(r.Keys, key), append(r.Values, v)
 		if r.Index != nil {
+			p.job.Grow(keyMemory)
 			r.Index[key] = len(r.Keys) - 1
 		} else {
 			r.Indexed()
 		}
 	}
 	if slices.ContainsFunc(r.Keys, IsArrayIndex) {
+		p.job.Grow(int64(length) * (memberMemory + keyMemory))
 		r.sort()
 	}
 	if p.shapes != nil {
@@ -118,15 +132,15 @@ func (p *jsonParser) object() Value {
 // sharedText returns the one copy of a string. The engine inspects the characters of a string when it is
 // first used, which must happen before runtimes share it.
 func (p *jsonParser) sharedText(s string) Value {
-	if v, ok := p.texts[s]; ok {
-		return v
+	if shared, ok := p.texts[s]; ok {
+		return Value{Kind: KindText, Text: shared.String(), Ref: shared}
 	}
+	p.job.Grow(textMemory + int64(len(s)))
 	s = strings.Clone(s)
 	shared := p.js.ToValue(s)
 	shared.(goja.String).Length()
-	v := Value{Kind: KindText, Text: s, Ref: shared}
-	p.texts[s] = v
-	return v
+	p.texts[s] = shared
+	return Value{Kind: KindText, Text: s, Ref: shared}
 }
 
 // shareKeys replaces the keys of an object by those of the first object that has the same ones.
@@ -139,8 +153,6 @@ func (p *jsonParser) shareKeys(r *Object) {
 		r.Keys, r.Index = first.Keys, first.Index
 		return
 	}
-	for i, key := range r.Keys {
-		r.Keys[i] = p.sharedText(key).Text
-	}
-	p.shapes[all.String()] = r.Indexed()
+	p.job.Grow(int64(all.Len()) + keyMemory)
+	p.shapes[all.String()] = r
 }

@@ -8,20 +8,17 @@ import (
 // throws if it stands for a missing variable of ctx.env.
 const Require = "%require"
 
-// RequireVariables passes some expressions of a tree through [Require]. required has them, with their numbers,
-// as nodes of written, which is another parse of the same text. It must be the first change of the tree.
-func RequireVariables(tree, written *ast.Program, required map[ast.Expression]int) {
+// RequireVariables passes some expressions of a tree through [Require]. required has them, with their numbers.
+// It must be the first change of the tree.
+func RequireVariables(tree *ast.Program, required map[ast.Expression]int) {
 	if len(required) == 0 {
 		return
 	}
-	nodes, numbers := nodesOf(tree), make(map[ast.Expression]*ast.NumberLiteral)
-	for i, node := range nodesOf(written) {
-		e, _ := node.(ast.Expression)
-		if number, ok := required[e]; ok {
-			numbers[nodes[i].(ast.Expression)] = &ast.NumberLiteral{Idx: e.Idx0(), Value: int64(number)}
-		}
+	numbers := make(map[ast.Expression]*ast.NumberLiteral)
+	for e, number := range required {
+		numbers[e] = &ast.NumberLiteral{Idx: e.Idx0(), Value: int64(number)}
 	}
-	for _, node := range nodes {
+	for _, node := range nodesOf(tree) {
 		if chain, ok := node.(*ast.OptionalChain); ok && hasRequiredLink(chain, numbers) {
 			unchain(chain, numbers)
 		}

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/dop251/goja/parser"
+
+	"outrider/scripting/support/headroom"
 )
 
 // A LoadError describes an error in a script that prevents loading it. Line and Column
@@ -90,5 +92,6 @@ func (f *File) Recover(err *error) {
 	if x == nil {
 		return
 	}
+	headroom.PassOn(x)
 	*err = f.ErrorAt(Position{}, fmt.Sprintf("the JavaScript compiler failed: %.200s; write the code that you last changed in another way", fmt.Sprint(x)))
 }

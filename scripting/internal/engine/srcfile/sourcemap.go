@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"math"
 	"slices"
 	"strings"
 	"unicode/utf16"
@@ -19,9 +20,9 @@ type sourceMap struct {
 
 // A segment gives the origin of the generated code from one position on.
 type segment struct {
-	line, units             int // in the generated code; lines count from 1, UTF-16 units from 0
-	file                    int // index, or -1 for code without origin
-	sourceLine, sourceUnits int // in the file, counted the same way
+	line, units             int32 // in the generated code; lines count from 1, UTF-16 units from 0
+	file                    int32 // index, or -1 for code without origin
+	sourceLine, sourceUnits int32 // in the file, counted the same way
 }
 
 func newSourceMap(text []byte) (*sourceMap, error) {
@@ -37,7 +38,7 @@ func newSourceMap(text []byte) (*sourceMap, error) {
 	if encoded.Version != 3 || len(encoded.Sources) != len(encoded.SourcesContent) {
 		return nil, errors.New("it is not a source map of revision 3 that includes the contents of its files")
 	}
-	segments, err := decodeMappings(encoded.Mappings, len(encoded.Sources))
+	segments, err := decodeMappings(encoded.Mappings, int32(len(encoded.Sources)))
 	if err != nil {
 		return nil, err
 	}
@@ -52,9 +53,10 @@ var errMappings = errors.New("its mappings are invalid")
 
 // decodeMappings decodes lines separated by semicolons, with segments separated by
 // commas. A segment has one, four or five numbers, relative to the previous ones.
-func decodeMappings(text string, files int) (segments []segment, err error) {
+func decodeMappings(text string, files int32) (segments []segment, err error) {
 	var at segment
-	number := 0
+	var number int32
+	segments = make([]segment, 0, strings.Count(text, ",")+strings.Count(text, ";")+1)
 	for line := range strings.SplitSeq(text, ";") {
 		number++
 		at.units = 0
@@ -94,7 +96,7 @@ const (
 // decodeVLQ decodes variable-length numbers: each digit has five bits, the lowest
 // first, and a sixth bit that is set if more digits follow. The lowest bit of a number
 // is its sign.
-func decodeVLQ(text string) (values []int, ok bool) {
+func decodeVLQ(text string) (values []int32, ok bool) {
 	var value int64
 	digits := 0
 	for i := range len(text) {
@@ -107,10 +109,13 @@ func decodeVLQ(text string) (values []int, ok bool) {
 		if digit&32 != 0 {
 			continue
 		}
+		if value>>1 > math.MaxInt32 {
+			return nil, false
+		}
 		if value&1 != 0 {
 			value = -value
 		}
-		values = append(values, int(value/2))
+		values = append(values, int32(value/2))
 		value, digits = 0, 0
 	}
 	return values, digits == 0
@@ -120,15 +125,15 @@ func decodeVLQ(text string) (values []int, ok bool) {
 // from 1, after the given number of UTF-16 units. It returns the zero position if there
 // is none.
 func (o *sourceMap) position(line, units int) Position {
-	i, exact := slices.BinarySearchFunc(o.segments, segment{line: line, units: units}, segment.compare)
+	i, exact := slices.BinarySearchFunc(o.segments, segment{line: int32(line), units: int32(units)}, segment.compare)
 	if !exact {
 		i--
 	}
-	if i < 0 || o.segments[i].line != line || o.segments[i].file < 0 {
+	if i < 0 || int(o.segments[i].line) != line || o.segments[i].file < 0 {
 		return Position{}
 	}
 	from := o.segments[i]
-	return Position{o.files[from.file], from.sourceLine, charactersIn(o.contents[from.file].line(from.sourceLine), from.sourceUnits) + 1}
+	return Position{o.files[from.file], int(from.sourceLine), charactersIn(o.contents[from.file].line(int(from.sourceLine)), int(from.sourceUnits)) + 1}
 }
 
 // line returns the text of a line in one of the files.

@@ -37,7 +37,7 @@ func FuzzSourceMap(f *testing.F) {
 	f.Add(`{"version":3,"sources":["a"],"sourcesContent":["a"],"mappings":"A,CAAA,CADA"}`, "", 1, 1)
 	f.Add(`{"version":3,"sources":[],"sourcesContent":[],"mappings":"AAAA"}`, "", 1, 0) // a source that is not there
 	f.Fuzz(func(t *testing.T, text, code string, line, units int) {
-		s, err := New(Source{Name: "route.js", Code: []byte(code), Map: []byte(text)})
+		s, err := New(Source{Name: "route.js", Code: []byte(code), Map: []byte(text)}, nil)
 		if err != nil || s.sourceMap == nil {
 			return
 		}

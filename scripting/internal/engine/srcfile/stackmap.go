@@ -28,18 +28,18 @@ func (f *File) mapStacks(tree *ast.Program) error {
 	last := segment{line: 1}
 	for _, next := range append([]segment{{line: 1, file: -1}}, f.sourceMap.segments...) {
 		if next.file < 0 {
-			next.file, next.sourceLine, next.sourceUnits = len(f.sourceMap.files), 1, 0
+			next.file, next.sourceLine, next.sourceUnits = int32(len(f.sourceMap.files)), 1, 0
 		}
 		next.units++
 		next.sourceUnits++
 		if next.line > last.line {
-			mappings.WriteString(strings.Repeat(";", next.line-last.line))
+			mappings.WriteString(strings.Repeat(";", int(next.line-last.line)))
 			last.units = 0
 		} else if mappings.Len() > 0 {
 			mappings.WriteByte(',')
 		}
-		for _, delta := range []int{next.units - last.units, next.file - last.file, next.sourceLine - max(last.sourceLine, 1), next.sourceUnits - last.sourceUnits} {
-			encodeVLQ(&mappings, delta)
+		for _, delta := range []int32{next.units - last.units, next.file - last.file, next.sourceLine - max(last.sourceLine, 1), next.sourceUnits - last.sourceUnits} {
+			encodeVLQ(&mappings, int(delta))
 		}
 		last = next
 	}

@@ -26,7 +26,7 @@ func Write(path string, content []byte, mode fs.FileMode) error {
 // WriteFunc is like Write, but fill writes the content. It may also set the owner, and must not
 // close the file. If it fails, the file at path stays as it was.
 func WriteFunc(path string, mode fs.FileMode, fill func(*os.File) error) error {
-	temporary, err := writeTemporary(filepath.Dir(path), temporaryName, mode, fill)
+	temporary, err := CreateTemp(filepath.Dir(path), temporaryName, mode, fill)
 	if err != nil {
 		return err
 	}
@@ -40,17 +40,12 @@ func WriteFunc(path string, mode fs.FileMode, fill func(*os.File) error) error {
 // Create is like Write, but the error is fs.ErrExist if the file exists, so the first of several
 // writers wins. It needs a file system with hard links.
 func Create(path string, content []byte, mode fs.FileMode) error {
-	temporary, err := CreateTemp(filepath.Dir(path), temporaryName, content, mode)
+	temporary, err := CreateTemp(filepath.Dir(path), temporaryName, mode, writing(content))
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.Remove(temporary) }()
 	return os.Link(temporary, path)
-}
-
-// CreateTemp writes a file with a new name, which it chooses as os.CreateTemp does, and returns its path.
-func CreateTemp(dir, pattern string, content []byte, mode fs.FileMode) (string, error) {
-	return writeTemporary(dir, pattern, mode, writing(content))
 }
 
 func writing(content []byte) func(*os.File) error {
@@ -60,8 +55,9 @@ func writing(content []byte) func(*os.File) error {
 	}
 }
 
-// writeTemporary returns the path of a complete, closed file. After an error it leaves no file.
-func writeTemporary(dir, pattern string, mode fs.FileMode, fill func(*os.File) error) (string, error) {
+// CreateTemp writes a file with a new name, which it chooses as os.CreateTemp does, and returns its path.
+// After an error it leaves no file.
+func CreateTemp(dir, pattern string, mode fs.FileMode, fill func(*os.File) error) (string, error) {
 	file, err := os.CreateTemp(dir, pattern)
 	if err != nil {
 		return "", err
