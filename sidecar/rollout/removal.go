@@ -28,8 +28,10 @@ func (v *Versions) NoteRemoval() {
 
 // StartWithoutScript is CheckGuard and NoteRemoval for the start of a sidecar that has no script.
 func StartWithoutScript(stateDir string, s Settings) error {
-	saved, _ := readState(stateDir) // a damaged state prevents no start
+	saved, err := readState(stateDir) // a damaged state prevents no start
 	switch {
+	case isTooLarge(err):
+		return err
 	case !saved.Verdict.Guard:
 		return nil
 	case s.Guard:

@@ -6,12 +6,23 @@ import (
 	"reflect"
 	"slices"
 
+	"outrider/scripting/support/headroom"
 	"outrider/scripting/support/textfile"
 )
 
 // checkShape returns an error if new data may be meant for other code than the old data. names are those in the
 // older code. The error names no key, since keys may be secrets.
 func checkShape(old, data []byte, names map[string]bool) error {
+	const parsedMemory = 14 // per byte of JSON
+	need := int64(len(old)+len(data)) * parsedMemory
+	work := &headroom.Work{What: "its comparison with the older data", Size: int64(len(old) + len(data)), Estimate: need, Remedy: "save code and data one after the other"}
+	return headroom.Run(work, func(job *headroom.Job) error {
+		job.Grow(need)
+		return compareShapes(old, data, names)
+	})
+}
+
+func compareShapes(old, data []byte, names map[string]bool) error {
 	before, _ := parseJSON(old)
 	after, valid := parseJSON(data)
 	if !valid && data != nil {
