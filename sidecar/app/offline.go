@@ -12,8 +12,10 @@ import (
 )
 
 // CheckScript reports whether the script of a configuration loads and returns only clusters
-// that exist.
-func CheckScript(c *config.Config, log logrus.FieldLogger) error { return routing.CheckScript(c, log) }
+// that exist. The caller closes the result.
+func CheckScript(c *config.Config, log logrus.FieldLogger) (routing.CheckedScript, error) {
+	return routing.CheckScript(c, log)
+}
 
 // ScriptWarnings returns the likely mistakes in the script of a configuration, as far as they are known without its
 // tests. An unset variable is none.

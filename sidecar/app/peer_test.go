@@ -58,7 +58,9 @@ func TestValidateWarnsOfListenersThatBypassACheckOfThePeer(t *testing.T) {
 		{"function route(req) { if (req.query.peer) return 'app'; }", service + fixed, ""},
 	} {
 		log := newLogbook(t)
-		if err := app.CheckScript(peerConfig(t, row.more, map[string]string{"route.js": row.script}), log.logger); err != nil {
+		checked, err := app.CheckScript(peerConfig(t, row.more, map[string]string{"route.js": row.script}), log.logger)
+		checked.Close()
+		if err != nil {
 			t.Fatal(err)
 		}
 		if got := log.all("reads req.peer", row.warning); len(got) != min(1, len(row.warning)) {
