@@ -133,12 +133,12 @@ func (j *Job) Grow(bytes int64) {
 	if j.credit -= bytes; j.credit >= 0 {
 		return
 	}
-	const leastCredit = 256 << 10
+	const leastCredit, mostCredit = 256 << 10, 1 << 20
 	free := j.limit.freeFor(bytes + leastCredit)
 	if free < bytes+leastCredit {
 		panic(&shortage{missing: bytes + leastCredit - free})
 	}
-	j.credit = (free - bytes) / 3
+	j.credit = min((free-bytes)/3, mostCredit)
 }
 
 // Free returns the bytes that the job may take without a garbage collection.
