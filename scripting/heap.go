@@ -2,6 +2,7 @@ package scripting
 
 import (
 	"errors"
+	goruntime "runtime"
 	"runtime/metrics"
 	"sync/atomic"
 )
@@ -42,7 +43,14 @@ func readMetric(name string) uint64 {
 	return sample[0].Value.Uint64()
 }
 
-func (h *heap) hasGrown(since uint64) bool { return readMetric(heapInUse) > since+h.growth }
+// hasGrown reports whether the heap has outgrown an earlier size. For top-level code it collects the garbage first:
+// building a table makes much of that, and whether a script loads must not depend on when the collector runs.
+func (h *heap) hasGrown(since uint64, isTopLevel bool) bool {
+	if isTopLevel && readMetric(heapInUse) > since+h.growth {
+		goruntime.GC()
+	}
+	return readMetric(heapInUse) > since+h.growth
+}
 
 // hasLiveHeapGrown reports whether the live heap has outgrown the baseline, which follows it downwards. Any
 // goroutine may call it.

@@ -1,6 +1,7 @@
 package scripting
 
 import (
+	"runtime/debug"
 	"strings"
 	"testing"
 )
@@ -17,4 +18,10 @@ func TestUnusualRowAtTheEndOfALongTableIsChecked(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", c.last, got, c.want)
 		}
 	}
+}
+
+func TestGarbageOfTheTopLevelDoesNotCountAsItsMemory(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(-1))
+	load(t, "for (let i = 0; i < 3000; i++) new ArrayBuffer(50000); function route() { return 'one' }", oneWorker,
+		func(o *Options) { o.MemoryLimit = 64 << 20 })
 }

@@ -29,7 +29,7 @@ type watcher struct {
 	pending bool
 }
 
-// stepMemory is what a node, a watcher or the cell of an expression typically takes, in bytes.
+// stepMemory is the typical size of a node, a watcher or the cell of an expression, in bytes.
 const stepMemory = 96
 
 // A cell tells only so many values of a kind apart, which bounds the work for a large table or library.

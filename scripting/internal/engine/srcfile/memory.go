@@ -10,7 +10,7 @@ import (
 const (
 	treeMemory    = 85
 	compileMemory = 75
-	// RuntimeMemory is what the values of the top-level code take in each runtime, if the code is one table.
+	// RuntimeMemory is the size of the values of the top-level code in each runtime, if the code is one table.
 	RuntimeMemory = 45
 )
 
