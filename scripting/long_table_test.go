@@ -1,6 +1,7 @@
 package scripting
 
 import (
+	goruntime "runtime"
 	"runtime/debug"
 	"strings"
 	"testing"
@@ -22,6 +23,16 @@ func TestUnusualRowAtTheEndOfALongTableIsChecked(t *testing.T) {
 
 func TestGarbageOfTheTopLevelDoesNotCountAsItsMemory(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
-	load(t, "for (let i = 0; i < 3000; i++) new ArrayBuffer(50000); function route() { return 'one' }", oneWorker,
-		func(o *Options) { o.MemoryLimit = 64 << 20 })
+	var h heap
+	h.init(64 << 20)
+	goruntime.GC()
+	before := readMetric(heapInUse)
+	table := make([]byte, 2*h.growth)
+	if !h.hasGrown(before, false) {
+		t.Fatal("the heap has not grown")
+	}
+	goruntime.KeepAlive(table)
+	if h.hasGrown(before, true) {
+		t.Error("garbage counts")
+	}
 }
