@@ -12,7 +12,7 @@ import (
 )
 
 // tunnelExchange is the exchange of a tunnel. Thousands of tunnels may stay open for hours, so it is packed to a
-// third of its size until the tunnel breaks, ends, or gets an injection.
+// quarter of its size until the tunnel breaks, ends, or gets an injection.
 type tunnelExchange struct {
 	once   sync.Once
 	packed *packedExchange
@@ -39,7 +39,8 @@ type packedExchange struct {
 	policy   *cluster.Policy
 	up       upstream
 
-	summary summary.Request
+	course  summary.Course
+	traceID []byte
 	started time.Duration
 	steps   steps
 	span    Span
@@ -52,9 +53,8 @@ func (x *exchange) pack() *packedExchange {
 		client: x.client, settings: x.settings, listener: x.listener, trusted: x.trusted, selfCall: x.selfCall,
 		head: x.headForReport(), id: x.id, destination: x.destination,
 		decision: x.decision, policy: x.policy, up: x.up,
-		summary: x.summary, started: x.started, steps: x.steps, span: x.span, tracker: x.tracker,
+		course: x.summary.Course, traceID: bytes.Clone(x.summary.TraceID), started: x.started, steps: x.steps, span: x.span, tracker: x.tracker,
 	}
-	p.summary.TraceID = bytes.Clone(p.summary.TraceID)
 	x.selfCall, x.summary.Failed = false, nil
 	x.release()
 	return p
@@ -76,7 +76,7 @@ func (r *Request) headForReport() []byte {
 func (p *packedExchange) unpack() *exchange {
 	x := p.client.server.emptyExchange()
 	x.client, x.conn, x.settings, x.listener, x.trusted, x.selfCall = p.client, p.client.conn, p.settings, p.listener, p.trusted, p.selfCall
-	if p.summary.TCP {
+	if p.course.TCP {
 		x.describeTCP()
 	} else if err := x.parseAgain(p.head); err != nil {
 		panic(fmt.Sprintf("cannot parse the head of a tunnel a second time: %v", err))
@@ -84,6 +84,7 @@ func (p *packedExchange) unpack() *exchange {
 	x.body.Start(http1.Framing{})
 	x.id, x.destination = p.id, p.destination
 	x.decision, x.policy, x.up = p.decision, p.policy, p.up
-	x.summary, x.started, x.steps, x.span, x.tracker = p.summary, p.started, p.steps, p.span, p.tracker
+	x.summary.Course, x.summary.TraceID = p.course, p.traceID
+	x.started, x.steps, x.span, x.tracker = p.started, p.steps, p.span, p.tracker
 	return x
 }

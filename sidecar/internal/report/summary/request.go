@@ -12,6 +12,14 @@ type Request struct {
 
 	Destination string // host:port of an outbound call; empty for other requests
 
+	Course
+
+	Start time.Time // of the request; Times count from it
+	Times
+}
+
+// Course is what has happened to a request on its way.
+type Course struct {
 	Cluster string // empty: none was selected
 	Rule    string // part of the router that decided; may be empty
 	Version string // version of the router; empty: the built-in rule
@@ -43,9 +51,6 @@ type Request struct {
 	// Received and Sent count the bytes of heads and bodies that were consumed from the client and
 	// written to it.
 	Received, Sent int64
-
-	Start time.Time // of the request; Times count from it
-	Times
 }
 
 // HasLatency reports whether Total counts as a latency. A stream lasts as long as its parties want, and
