@@ -14,6 +14,10 @@ import (
 // below; the rest is for memory that the runtime does not count.
 const heapShare = 85 // percent
 
+// smallContainer is the limit up to which huge pages do more harm than good. The kernel charges their unused
+// parts too, which takes about 5 MiB.
+const smallContainer = 256 << 20
+
 // SetLimit tells the garbage collector about the container's memory limit, which the
 // runtime does not read itself. GOMEMLIMIT in the environment takes precedence. It returns
 // the available memory in bytes: the limit or the sidecar's share of it, else the machine's
@@ -24,6 +28,8 @@ func SetLimit(log logrus.FieldLogger, withApp bool) (own, total int64) {
 	limit, available := int64(container), int64(container)
 	if withApp {
 		available = ShareBesideApp(limit)
+	} else if limit > 0 && limit <= smallContainer {
+		avoidHugePages()
 	}
 	switch goal := os.Getenv("GOMEMLIMIT"); {
 	case goal != "":
