@@ -1,6 +1,7 @@
 package overload
 
 import (
+	"runtime"
 	"runtime/debug"
 	"sync"
 
@@ -51,14 +52,19 @@ func (c *Container) Limit() int64 { return c.group.Limit() }
 func (c *Container) Usage(sockets int) Usage {
 	all := c.group.Usage(sockets)
 	held, garbage := heap.Usage()
-	return Usage{Container: all.Needed, Buffers: all.Buffers, Heap: held, Garbage: garbage}
+	// With many processors, the kernel updates its statistics late. Most of this estimate is certainly in use.
+	own := (held+int64(sockets)*SocketCost)/4*3 + all.Buffers
+	return Usage{Container: max(all.Needed, own), Buffers: all.Buffers, Heap: held, Garbage: garbage}
 }
 
 // LimitHeap implements Memory.
 func (c *Container) LimitHeap(bytes int64) { debug.SetMemoryLimit(min(bytes, c.goal)) }
 
 // Collect implements Memory.
-func (*Container) Collect() { debug.FreeOSMemory() }
+func (*Container) Collect() {
+	runtime.GC() // pools give up what they keep at the second collection
+	debug.FreeOSMemory()
+}
 
 // ShrinkCode implements Memory.
 func (c *Container) ShrinkCode() { c.shrunk.Do(disableReadAhead) }

@@ -119,7 +119,7 @@ func (g *Guard) NoteEvents(n int) {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	room := g.last.room(survival)
+	room := g.last.roomForSlowClients()
 	if time.Since(g.readAt).Milliseconds()*fillRate >= room/2 {
 		g.read()
 		return
@@ -178,7 +178,7 @@ func (g *Guard) read() {
 		g.collect()
 	}
 	r := g.last
-	if lacking := -r.room(survival); lacking > 0 && g.readAt.After(g.resetAfter) {
+	if lacking := -r.roomForSlowClients(); lacking > 0 && g.readAt.After(g.resetAfter) {
 		if g.host.ResetSlowest(lacking+r.step(), r.step()) {
 			g.lookSoon()
 		} else {
@@ -200,7 +200,7 @@ func (g *Guard) measure() {
 	r.sockets, r.clients = g.host.Sockets()
 	r.Usage = g.memory.Usage(r.sockets)
 	g.last, g.admitted, g.readAt = r, 0, time.Now()
-	g.unread.Store(r.room(survival) / 2)
+	g.unread.Store(r.roomForSlowClients() / 2)
 	g.memory.LimitHeap(r.heapLimit())
 	if r.spare() < r.step() {
 		g.memory.ShrinkCode()

@@ -51,24 +51,28 @@ func (r reading) free(more int64) int64 {
 }
 
 // reusable returns the garbage that counts as free. That is not all of it, because the kernel needs its part at once.
-func (r reading) reusable() int64 { return min(r.Garbage, 2*r.step()) }
+func (r reading) reusable() int64 { return min(r.Garbage, r.step()) }
 
 // room returns the bytes that running work of a priority may still take; negative if its margin is used.
 func (r reading) room(p Priority) int64 { return r.free(0) + r.reusable() - r.margin(p) }
 
-// messages returns what a message for each of so many sockets would add. The kernel accepts those even beyond the
-// limit, and all clients may leave, or get a broadcast, while the sidecar has no CPU.
-func (r reading) messages(sockets int) int64 { return max(int64(sockets)*messageCost-r.Buffers, 0) }
-
-// roomForClients is room for new clients. It allows for a message for each client, but those may use a part of the margin.
+// roomForClients is room for new clients. It allows for a message for each client, which may use a part of the margin.
+// They may all leave, or get a broadcast, while the sidecar has no CPU, and the kernel accepts that even beyond the limit.
 func (r reading) roomForClients(p Priority) int64 {
-	return r.free(max(r.messages(r.clients)-r.margin(survival), 0)) + r.reusable() - r.margin(p)
+	return r.free(max(int64(r.clients)*messageCost-r.margin(survival), 0)) + r.reusable() - r.margin(p)
+}
+
+// roomForSlowClients is room for the data of clients that do not read. They must leave room for the next broadcast to
+// the others, which can arrive before the sidecar runs again; but they get half of what buffers could take.
+func (r reading) roomForSlowClients() int64 {
+	room := r.room(survival)
+	return room - min(int64(r.clients)*2*messageCost, max(room+r.Buffers, 0)/2)
 }
 
 // spare returns the bytes that garbage and cached files may take. They must leave room for a message in each socket,
 // and for data that grows between readings.
 func (r reading) spare() int64 {
-	return r.free(0) - r.margin(LongLived) - r.messages(r.sockets) - min(r.Buffers, 8<<20)
+	return r.free(0) - r.margin(LongLived) - int64(r.sockets)*messageCost - min(r.Buffers, 8<<20)
 }
 
 // heapLimit returns the size at which garbage is collected. It stays above what the heap needs, or the collector

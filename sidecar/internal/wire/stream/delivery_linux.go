@@ -70,19 +70,24 @@ func (c *Conn) Unacknowledged() (n int) {
 	return n
 }
 
-// backlog returns the bytes that wait in the kernel for the peer or for the owner, and the time since the larger part moved.
+// leastUnread is the number of unread bytes from which they are a backlog. A request head that waits has fewer.
+const leastUnread = 8 << 10
+
+// backlog returns the bytes that are stuck in the kernel, on their way to the peer or from it, and for how long.
 func (c *Conn) backlog() (bytes int64, stalled time.Duration) {
 	c.askKernel(func(fd int) {
 		info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
 		if err != nil {
 			return
 		}
-		unread, _ := unreadFD(fd)
-		since := info.Last_data_sent
-		if unread > int(info.Notsent_bytes) {
-			since = info.Last_data_recv
+		n, since := 0, info.Last_data_sent
+		if info.Notsent_bytes > 0 || info.Retransmits > 0 {
+			n = c.Unacknowledged()
 		}
-		bytes, stalled = int64(info.Notsent_bytes)+int64(unread), time.Duration(since)*time.Millisecond
+		if unread, _ := unreadFD(fd); unread >= max(n, leastUnread) {
+			n, since = unread, info.Last_data_recv
+		}
+		bytes, stalled = int64(n), time.Duration(since)*time.Millisecond
 	})
 	return bytes, stalled
 }

@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"slices"
 	"time"
-
-	"outrider/sidecar/internal/memory/budget"
 )
 
-// leastBacklog is the number of bytes from which a connection counts as slow. An unread request head has fewer.
-const leastBacklog = 4 << 10
+// leastFreed is what the end of a slow client frees besides its backlog, in bytes: its sockets and their bookkeeping.
+const leastFreed = 16 << 10
 
 // ResetSlowest resets connections whose data waits in the kernel, until that frees about this many bytes, and returns
 // their number. It begins with those that have held the most for the longest time, and leaves the last ones, which
@@ -29,8 +27,8 @@ func (l *Loop) ResetSlowest(bytes, spared int64, which func(Handler) bool) (n in
 		if !which(c.handler) {
 			continue
 		}
-		if backlog, stalled := c.backlog(); backlog >= leastBacklog && !c.WasReset() {
-			size := backlog + budget.UsualCost
+		if backlog, stalled := c.backlog(); backlog > 0 && !c.WasReset() {
+			size := backlog + leastFreed
 			all, total = append(all, slow{c, size, backlog * int64(stalled/time.Millisecond+1)}), total+size
 		}
 	}
