@@ -18,13 +18,9 @@ import (
 type overloadHost Server
 
 func (h *overloadHost) Sockets() (all, clients int) { return h.loop.Open(), int(h.clients.Load()) }
+func (h *overloadHost) LimitGrowth(bytes int64)     { h.loop.LimitGrowth(bytes) }
 func (h *overloadHost) ReleaseUnused()              { h.loop.EndIdleWorkers() }
 func (h *overloadHost) EvictIdle() bool             { return (*Server)(h).evictIdle("memory") }
-
-func (h *overloadHost) LimitGrowth(bytes int64) bool {
-	h.loop.LimitGrowth(bytes)
-	return h.budget.Waiting() > 0
-}
 
 func (h *overloadHost) ResetSlowest(bytes, spared int64) bool {
 	n := h.loop.ResetSlowest(bytes, spared, servesClient)

@@ -107,12 +107,12 @@ func TestListenerWaitsASecondForMemoryAndThenRefusesWithoutGoroutines(t *testing
 		if more := runtime.NumGoroutine() - before; more > 20 {
 			t.Errorf("the refusals keep %d goroutines", more)
 		}
-		memory.fillTo(56)
+		memory.fillTo(54)
 		<-time.After(time.Second)
 		dialRaw(t, sc.addr).send(getEvents).head()
 
 		memory.fillTo(58)
-		for range 8 {
+		for range 16 {
 			dialRaw(t, sc.addr)
 		}
 		time.AfterFunc(time.Second/2, func() { memory.fillTo(20) })
@@ -159,6 +159,29 @@ func TestReportOfATunnelHasItsRequestAlthoughOthersReuseItsExchange(t *testing.T
 		want := []any{"/chat", "room=1", "id-1", "chat", "app", 101, 1, int64(len(request) + 3), time.Minute}
 		if got := <-reports; !slices.Equal(got, want) {
 			t.Errorf("got %v, want %v", got, want)
+		}
+	})
+}
+
+func TestRequestsStartOnlyAsFastAsTheContainerShowsWhatTheyTake(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		up, memory := newStreaming(t, ""), new(container)
+		memory.fillTo(48) // leaves room for about 35 downloads
+		sc := newSidecar(t, to(up), inCleartext, memory.option, func(s *setup) { s.settings.Limits.Memory = 16 << 20 })
+		startedAfter := func(d time.Duration) int {
+			<-time.After(d)
+			synctest.Wait()
+			return up.accepted()
+		}
+		for range 100 {
+			dialRaw(t, sc.addr).send(getRoot)
+		}
+		first := startedAfter(100 * time.Millisecond)
+		memory.fillTo(60)
+		whileFull := startedAfter(2 * time.Second)
+		memory.fillTo(20)
+		if later := startedAfter(time.Second); first < 20 || first > 50 || whileFull != first || later != 100 {
+			t.Errorf("%d requests start at first, %d until the container has room again, and %d after that", first, whileFull, later)
 		}
 	})
 }

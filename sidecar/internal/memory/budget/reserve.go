@@ -5,7 +5,7 @@ import "time"
 // Reserve takes bytes from the memory limit or its reserve for something that is neither a running
 // handler nor a lent buffer, until Release. It reports false if they do not fit.
 func (b *Budget) Reserve(bytes int64) bool {
-	if u := b.usage(); u.limit != 0 && bytes > u.reservable() {
+	if u := b.usage(); u.limit != 0 && bytes > min(u.reservable(), b.containerRoom()) {
 		b.shortUntil.Store(b.alarm.Now() + millis(shortAfterRefusal))
 		b.NoteOutOfMemory()
 		return false

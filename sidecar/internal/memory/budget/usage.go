@@ -1,10 +1,5 @@
 package budget
 
-import (
-	"cmp"
-	"math"
-)
-
 const (
 	// requestCost estimates the memory, in bytes, that one running handler takes besides lent
 	// buffers: its stack, the handler's own data and the upstream connection.
@@ -26,11 +21,11 @@ const (
 // memory, as pure functions.
 type usage struct {
 	limit     int64 // limit is in bytes, and 0 if there is none.
-	ceiling   int64 // The container has room for so many bytes in used; 0 if that is not known.
 	used      int64 // used counts the bytes of running handlers, lent buffers and reservations.
 	idle      int64 // idle is the part of used that connections have reserved for their lifetime.
 	queued    int64 // queued is the part of used that holds the input of requests in the common queue.
 	active    int64 // active counts the running handlers.
+	maxActive int64 // The container has room for so many of them; 0 if that is not known.
 	members   int64 // members counts those whose request has joined a bulkhead.
 	resting   int64 // resting counts the running handlers that wait without buffers.
 	readAhead int64 // A download may hold this many bytes besides UsualCost.
@@ -41,7 +36,7 @@ func (b *Budget) usage() usage {
 		return usage{} // nothing may wait for a loop that has stopped
 	}
 	return usage{
-		limit: b.limit.Load(), ceiling: b.ceiling.Load(), used: b.used(), idle: b.idle.Load(), queued: b.queue.input.Load(),
+		limit: b.limit.Load(), maxActive: b.growth.maxActive.Load(), used: b.used(), idle: b.idle.Load(), queued: b.queue.input.Load(),
 		active: b.active.Load(), members: b.bulkheads.members.Load(), resting: b.resting.Load(),
 		readAhead: b.pacers.readAhead.each.Load(),
 	}
@@ -61,13 +56,10 @@ func (u usage) withoutCaller() usage {
 // arrive after the limit is reached would use up the reserve. Nor does the common queue, which would block itself.
 func (u usage) free() int64 { return u.limit + u.limit/reserveDivisor - (u.used - u.idle - u.queued) }
 
-// belowCeiling returns the bytes for which the container still has room.
-func (u usage) belowCeiling() int64 { return cmp.Or(u.ceiling, math.MaxInt64) - u.used }
-
 // reservable returns what a running request may still reserve. A burst fills the reserve with requests that are
 // only being routed, and that wait without that memory a moment later, so up to a reserve of them does not count.
 func (u usage) reservable() int64 {
-	return min(u.free()+min(max(u.active-u.members, 0)*requestCost, u.limit/reserveDivisor), u.belowCeiling())
+	return u.free() + min(max(u.active-u.members, 0)*requestCost, u.limit/reserveDivisor)
 }
 
 // maxIdle returns the memory that connections may reserve.
@@ -81,16 +73,16 @@ func (u usage) admitsUnrouted(waiting int64) bool {
 	}
 	// Requests can grow after their start, until they fill the reserve too. A few are still routed then.
 	few := u.active-u.members < minActive && u.free() > -u.limit/overdraftDivisor
-	return (min(u.free(), u.belowCeiling()) > 0 || few) && u.hasRoomToWait(waiting)
+	return (u.free() > 0 && u.mayGrow() || few) && u.hasRoomToWait(waiting)
 }
 
 // admitsToBulkhead reports whether a bulkhead that runs so many requests may start another one. In the
 // reserve, it must hold less than is free, so it always leaves something for the next bulkhead.
 func (u usage) admitsToBulkhead(running int64) bool {
-	if u.limit == 0 || u.used < u.limit && u.belowCeiling() > 0 || u.active < minActive {
+	if u.limit == 0 || u.used < u.limit && u.mayGrow() || u.active < minActive {
 		return true
 	}
-	return running < minMembers || running*UsualCost < min(u.free(), u.belowCeiling())
+	return running < minMembers || running*UsualCost < u.free() && u.mayGrow()
 }
 
 // demand returns what all requests will take, for a pacer that runs so many of them. expected is the read-ahead
@@ -154,8 +146,8 @@ func (b *Budget) IsShort() bool {
 
 // Fits reports whether this many more bytes stay within the limit.
 func (b *Budget) Fits(bytes int64) bool {
-	u := usage{limit: b.limit.Load(), ceiling: b.ceiling.Load(), used: b.used()}
-	return u.limit == 0 || bytes <= min(u.limit-u.used, u.belowCeiling())
+	limit := b.limit.Load()
+	return limit == 0 || bytes <= min(limit-b.used(), b.containerRoom())
 }
 
 // IsInBurst reports whether requests have used up the limit and its reserve, although a window of this size for

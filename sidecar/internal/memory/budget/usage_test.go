@@ -100,14 +100,3 @@ func TestAFewRequestsRunHoweverSmallTheLimitIs(t *testing.T) {
 		}
 	}
 }
-
-func TestOnlyAFewRequestsRunWhileTheContainerIsFull(t *testing.T) {
-	t.Parallel()
-	u := usage{limit: 16 << 20, used: 4 << 20, active: 100, members: 80}
-	for ceiling, want := range map[int64]bool{0: true, u.used + 1<<20: true, u.used: false} {
-		u.ceiling = ceiling
-		if u.admitsUnrouted(0) != want || u.admitsToBulkhead(80) != want || u.reservable() > 0 != want || !u.admitsToBulkhead(minMembers-1) {
-			t.Errorf("%+v: want %t", u, want)
-		}
-	}
-}

@@ -27,9 +27,8 @@ type Host interface {
 	EvictIdle() bool
 	// ReleaseUnused gives up the memory that the server keeps for reuse.
 	ReleaseUnused()
-	// LimitGrowth says how many more bytes requests and their buffers may take; negative if they take too many. It
-	// reports whether requests are waiting for memory.
-	LimitGrowth(bytes int64) (waiting bool)
+	// LimitGrowth says how many more bytes requests and their buffers may take; negative if they take too many.
+	LimitGrowth(bytes int64)
 	// ResetSlowest frees about this many bytes by resetting the slowest clients. The fastest ones, which together
 	// hold up to spared bytes, stay. It reports whether it has reset any.
 	ResetSlowest(bytes, spared int64) bool
@@ -50,7 +49,8 @@ type Guard struct {
 	admitted    int64 // The connections since the last reading may have taken this many bytes.
 	readAt      time.Time
 	collectedAt time.Time
-	resetAfter  time.Time
+	resetAt     time.Time
+	searchAfter time.Time // Until then, there is no further search for slow clients.
 }
 
 // New returns a guard; nil if m is nil.
@@ -68,6 +68,8 @@ const (
 	refusalTime = 2 * time.Millisecond
 	// collectEvery limits the collections that refusals cause.
 	collectEvery = time.Second / 2
+	// cautionTime is the time for which the margins are wider after slow clients were reset.
+	cautionTime = 5 * time.Second
 	// fillRate is the highest speed at which sockets are taken to fill, in bytes a millisecond.
 	fillRate = 2 << 20
 	// tunnelSize is the size of an idle long-lived connection, in idle ordinary ones.
@@ -93,7 +95,7 @@ func (g *Guard) hasRoom(p Priority, passing int64) bool {
 	if g.last.roomForClients(p)-g.admitted < inputCost && (g.admitted > 0 || time.Since(g.readAt) >= refusalTime) {
 		g.read()
 	}
-	fits := func() bool { return g.last.sockets < fewSockets || g.last.roomForClients(p)+passing >= 0 }
+	fits := func() bool { return !g.last.isCrowd() || g.last.roomForClients(p)+passing >= 0 }
 	if !fits() && time.Since(g.collectedAt) >= collectEvery { // the memory of clients that have left counts until then
 		g.collect()
 	}
@@ -113,22 +115,36 @@ func (g *Guard) evict(n int) (closed int) {
 }
 
 // NoteEvents notes that so many sockets have got input, or room for output. It blocks while it frees memory.
-func (g *Guard) NoteEvents(n int) {
-	if g == nil || g.unread.Add(-int64(n)*inputCost/2) > 0 {
+func (g *Guard) NoteEvents(n int) { g.note(int64(n) * inputCost / 2) }
+
+// NoteOutput notes that so many bytes were written to a socket, whose source can now send as many again. It blocks
+// like NoteEvents.
+func (g *Guard) NoteOutput(n int) {
+	if n >= messageCost { // the event before a short message has counted for it
+		g.note(2 * int64(n))
+	}
+}
+
+func (g *Guard) note(bytes int64) {
+	if g == nil || g.unread.Add(-bytes) > 0 {
 		return
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	room := g.last.roomForSlowClients()
+	room := g.last.room(survival)
 	if time.Since(g.readAt).Milliseconds()*fillRate >= room/2 {
 		g.read()
 		return
 	}
 	g.unread.Store(room / 2)
-	g.lookSoon() // these events may be the last
+	g.ReadSoon() // no further event may follow
 }
 
-func (g *Guard) lookSoon() {
+// ReadSoon asks for a reading within the next moments.
+func (g *Guard) ReadSoon() {
+	if g == nil {
+		return
+	}
 	select {
 	case g.wake <- struct{}{}:
 	default:
@@ -167,7 +183,7 @@ func (g *Guard) look() {
 	}
 	r := g.last
 	g.mu.Unlock()
-	if lacking := -r.room(Connection); lacking > 0 && r.sockets >= fewSockets {
+	if lacking := -r.room(Connection); lacking > 0 && r.isCrowd() {
 		g.evict(int(min(lacking/SocketCost, maxEvictions)))
 	}
 }
@@ -178,11 +194,13 @@ func (g *Guard) read() {
 		g.collect()
 	}
 	r := g.last
-	if lacking := -r.roomForSlowClients(); lacking > 0 && g.readAt.After(g.resetAfter) {
+	if lacking := -r.room(survival); lacking > 0 && g.readAt.After(g.searchAfter) {
 		if g.host.ResetSlowest(lacking+r.step(), r.step()) {
-			g.lookSoon()
+			g.resetAt = g.readAt
+			g.unread.Store(0)
+			g.ReadSoon()
 		} else {
-			g.resetAfter = time.Now().Add(settleTime) // the search takes long with many clients
+			g.searchAfter = time.Now().Add(settleTime + 4*time.Since(g.readAt)) // the search takes long with many clients
 		}
 	}
 }
@@ -196,16 +214,14 @@ func (g *Guard) collect() {
 
 // measure takes a reading, and sets the limits that follow from it.
 func (g *Guard) measure() {
-	r := reading{limit: g.memory.Limit()}
+	r := reading{limit: g.memory.Limit(), resetting: time.Since(g.resetAt) < cautionTime}
 	r.sockets, r.clients = g.host.Sockets()
 	r.Usage = g.memory.Usage(r.sockets)
 	g.last, g.admitted, g.readAt = r, 0, time.Now()
-	g.unread.Store(r.roomForSlowClients() / 2)
+	g.unread.Store(r.room(survival) / 2)
 	g.memory.LimitHeap(r.heapLimit())
 	if r.spare() < r.step() {
 		g.memory.ShrinkCode()
 	}
-	if g.host.LimitGrowth(r.room(request)) && r.room(LongLived) < 0 {
-		g.lookSoon()
-	}
+	g.host.LimitGrowth(r.room(request))
 }

@@ -1,7 +1,6 @@
 package overload
 
 import (
-	"sync"
 	"testing"
 	"time"
 
@@ -15,13 +14,11 @@ const mib = 1 << 20
 
 // model is a container with its server, as the Memory and the Host of a Guard.
 type model struct {
-	mu                    sync.Mutex
 	limit, app            int64
 	live, garbage         int64
 	buffers               int64 // all of them belong to slow clients
 	sockets, idle         int
 	heapLimit, growth     int64
-	waiting               bool
 	readings, collections int
 }
 
@@ -43,18 +40,11 @@ func (*model) NextCollection() <-chan struct{} { return nil }
 func (m *model) Sockets() (all, clients int)   { return m.sockets, m.idle + (m.sockets-m.idle)/2 }
 
 func (m *model) Usage(int) Usage {
-	m.mu.Lock()
-	defer m.mu.Unlock()
 	m.readings++
 	return Usage{Container: m.used(), Buffers: m.buffers, Heap: m.live + m.garbage, Garbage: m.garbage}
 }
 
-func (m *model) LimitGrowth(bytes int64) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.growth = bytes
-	return m.waiting
-}
+func (m *model) LimitGrowth(bytes int64) { m.growth = bytes }
 
 func (m *model) EvictIdle() bool {
 	if m.idle == 0 {
@@ -100,10 +90,9 @@ func TestNoBurstOfConnectionsOutrunsTheReadings(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		rapid.SyncTest(r, func(r *rapid.T) {
 			m, g := newModel(rapid.Int64Range(64, 256).Draw(r, "limit") * mib)
-			m.sockets = fewSockets
 			size := rapid.Int64Range(4<<10, inputCost-SocketCost).Draw(r, "size")
 			for g.Admit(Connection, 0) {
-				m.sockets, m.live = m.sockets+1, m.live+size
+				m.sockets, m.buffers = m.sockets+1, m.buffers+size
 			}
 			if free := m.limit - m.used(); free < 7*mib {
 				r.Errorf("only %d bytes are free", free)
@@ -208,29 +197,5 @@ func TestASidecarWithRoomRarelyReads(t *testing.T) {
 		if m.readings > 100 {
 			t.Errorf("%d readings", m.readings)
 		}
-	})
-}
-
-func TestWaitingRequestsGetTheMemoryThatBecomesFreeAndThenTheGuardSleeps(t *testing.T) {
-	faketime.Test(t, func(t *testing.T) {
-		m, g := newModel(64 * mib)
-		m.live, m.waiting = 58*mib, true
-		var running sync.WaitGroup
-		t.Cleanup(running.Wait)
-		g.NoteEvents(1)
-		running.Go(func() { g.Run(t.Context()) })
-		afterASecond := func(act func()) {
-			<-time.After(time.Second)
-			m.mu.Lock()
-			defer m.mu.Unlock()
-			act()
-		}
-		afterASecond(func() { m.live = 9 * mib })
-		afterASecond(func() { m.readings = 0 })
-		afterASecond(func() {
-			if m.growth < 40*mib || m.readings > 0 {
-				t.Errorf("requests may take %d bytes; %d readings at rest", m.growth, m.readings)
-			}
-		})
 	})
 }

@@ -25,7 +25,7 @@ const (
 	survival   Priority = 4 // beyond it, the slowest clients are reset
 )
 
-// fewSockets is the number of sockets that are admitted however full the container is: refusing them would save next to nothing.
+// fewSockets is the number of sockets up to which refusing them would save next to nothing, unless they hold much data.
 const fewSockets = 256
 
 // reading is the state of a container at one time. Its methods are the rules, as pure functions.
@@ -33,10 +33,14 @@ type reading struct {
 	Usage
 	limit            int64
 	sockets, clients int
+	resetting        bool // Slow clients have just been reset.
 }
 
 // own returns the sidecar's part of the usage. The buffers of an app in the same container cannot be told from its own.
 func (r reading) own() int64 { return r.Heap + int64(r.sockets)*SocketCost + r.Buffers }
+
+// isCrowd reports whether sockets are a part of the usage that is worth limiting.
+func (r reading) isCrowd() bool { return r.sockets >= fewSockets || r.Buffers >= 2*r.step() }
 
 // step is the unit of the margins. Its fixed part keeps the program's code in the cache of a small container.
 func (r reading) step() int64 { return 3<<19 + r.limit/64 }
@@ -54,19 +58,25 @@ func (r reading) free(more int64) int64 {
 func (r reading) reusable() int64 { return min(r.Garbage, r.step()) }
 
 // room returns the bytes that running work of a priority may still take; negative if its margin is used.
-func (r reading) room(p Priority) int64 { return r.free(0) + r.reusable() - r.margin(p) }
+func (r reading) room(p Priority) int64 { return r.free(r.incoming()) + r.reusable() - r.margin(p) }
 
-// roomForClients is room for new clients. It allows for a message for each client, which may use a part of the margin.
-// They may all leave, or get a broadcast, while the sidecar has no CPU, and the kernel accepts that even beyond the limit.
-func (r reading) roomForClients(p Priority) int64 {
-	return r.free(max(int64(r.clients)*messageCost-r.margin(survival), 0)) + r.reusable() - r.margin(p)
+// incoming returns the bytes to keep free for data that may arrive before the sidecar runs again. That is a broadcast
+// to all clients, but at most half of what buffers could take. Once clients had to be reset, the others are filling
+// their buffers too.
+func (r reading) incoming() int64 {
+	forBuffers := max(r.free(0)+r.Buffers-r.margin(survival), 0)
+	broadcast := min(int64(r.clients)*2*messageCost, forBuffers/2)
+	if r.resetting {
+		return broadcast + r.Buffers/3
+	}
+	return broadcast
 }
 
-// roomForSlowClients is room for the data of clients that do not read. They must leave room for the next broadcast to
-// the others, which can arrive before the sidecar runs again; but they get half of what buffers could take.
-func (r reading) roomForSlowClients() int64 {
-	room := r.room(survival)
-	return room - min(int64(r.clients)*2*messageCost, max(room+r.Buffers, 0)/2)
+// roomForClients is room for new clients. It allows for a message for each client, which may use a part of the margin.
+// They may all leave while the sidecar has no CPU, and the kernel accepts their FINs even beyond the limit.
+func (r reading) roomForClients(p Priority) int64 {
+	messages := int64(r.clients)*messageCost - r.margin(survival)
+	return r.free(max(messages, r.incoming())) + r.reusable() - r.margin(p)
 }
 
 // spare returns the bytes that garbage and cached files may take. They must leave room for a message in each socket,

@@ -52,6 +52,9 @@ const (
 func (l *Loop) sweep(now int64) int64 {
 	l.sweptAt.Store(now)
 	next := l.budget.Sweep(now)
+	if l.budget.Waiting() > 0 {
+		l.guard.ReadSoon() // nothing announces that the container has room again
+	}
 	open := l.Open()
 	for end := open; end > 0; {
 		l.mu.Lock()
