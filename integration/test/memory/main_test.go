@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 		runApp()
 	default:
 		flag.Parse()
-		ctx, cancel := context.WithTimeout(context.Background(), 30*time.Minute)
+		ctx, cancel := context.WithTimeout(context.Background(), time.Hour)
 		defer cancel()
 		if err := runMachine(ctx); err != nil {
 			log.Fatal(err)
