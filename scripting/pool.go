@@ -36,6 +36,8 @@ type pool struct {
 	// highest is the number of slots that have ever been used.
 	highest   atomic.Int32
 	permanent int
+	// usable is the number of slots that may be filled. It is lower for a script whose top level keeps much memory.
+	usable int
 	// recent is only a hint, and may return retired runtimes.
 	recent   sync.Pool
 	waiting  atomic.Int32
@@ -50,6 +52,7 @@ type pool struct {
 
 func (p *pool) init(permanent, maximum int) {
 	p.permanent = min(permanent, maximum)
+	p.usable = maximum
 	p.slots = make([]atomic.Pointer[runtime], maximum)
 }
 
@@ -66,11 +69,14 @@ const (
 // maxRuntimes returns how many runtimes a script may have: as many as fit into a part of the
 // process's memory limit.
 func maxRuntimes(limit int64, data int) int {
-	budget := int64(defaultBudget)
-	if limit < math.MaxInt64 {
-		budget = limit / budgetDivisor
+	return int(min(max(runtimeBudget(limit)/int64(runtimeMemory+data*dataMemory), leastRuntimes), mostRuntimes))
+}
+
+func runtimeBudget(limit int64) int64 {
+	if limit == math.MaxInt64 {
+		return defaultBudget
 	}
-	return int(min(max(budget/int64(runtimeMemory+data*dataMemory), leastRuntimes), mostRuntimes))
+	return limit / budgetDivisor
 }
 
 // acquire reserves a runtime for one call. It returns nil if none becomes idle within the
@@ -257,7 +263,7 @@ func (s *Script) grow() {
 // addRuntime starts to create a runtime in an empty slot. It returns false if there is
 // none.
 func (s *Script) addRuntime() bool {
-	for i := range s.pool.slots {
+	for i := range s.pool.usable {
 		if s.pool.slots[i].Load() == nil && s.build(i) != nil {
 			return true
 		}
@@ -278,6 +284,9 @@ func (s *Script) buildPermanent(job *headroom.Job) error {
 		each = int64(min(kept, s.watchdog.heap.growth))
 	}
 	job.Grow(each)
+	if fit := runtimeBudget(s.options.MemoryLimit) / max(each, 1); fit < int64(s.pool.usable) {
+		s.pool.usable = min(max(int(fit), s.pool.permanent+1), s.pool.usable)
+	}
 	return nil
 }
 
