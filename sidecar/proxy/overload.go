@@ -17,10 +17,13 @@ import (
 // overloadHost is a Server as the overload.Host of its guard.
 type overloadHost Server
 
-func (h *overloadHost) Sockets() (all, clients int) { return h.loop.Open(), int(h.clients.Load()) }
-func (h *overloadHost) LimitGrowth(bytes int64)     { h.loop.LimitGrowth(bytes) }
-func (h *overloadHost) ReleaseUnused()              { h.loop.EndIdleWorkers() }
-func (h *overloadHost) EvictIdle() bool             { return (*Server)(h).evictIdle("memory") }
+func (h *overloadHost) Sockets() (all, clients, longLived int) {
+	return h.loop.Open(), int(h.clients.Load()), int(h.streams.Load())
+}
+
+func (h *overloadHost) LimitGrowth(bytes int64) { h.loop.LimitGrowth(bytes) }
+func (h *overloadHost) ReleaseUnused()          { h.loop.EndIdleWorkers() }
+func (h *overloadHost) EvictIdle() bool         { return (*Server)(h).evictIdle("memory") }
 
 func (h *overloadHost) ResetSlowest(bytes, spared int64) bool {
 	n := h.loop.ResetSlowest(bytes, spared, servesClient)

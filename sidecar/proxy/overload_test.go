@@ -97,7 +97,7 @@ func TestFullContainerRefusesLongLivedConnectionsAndServesPages(t *testing.T) {
 
 func TestListenerWaitsASecondForMemoryAndThenRefusesWithoutGoroutines(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		sc, memory := newCrowded(t, 58)
+		sc, memory := newCrowded(t, 60)
 		<-time.After(2 * time.Second)
 		synctest.Wait()
 		before := runtime.NumGoroutine()
@@ -111,8 +111,8 @@ func TestListenerWaitsASecondForMemoryAndThenRefusesWithoutGoroutines(t *testing
 		<-time.After(time.Second)
 		dialRaw(t, sc.addr).send(getEvents).head()
 
-		memory.fillTo(58)
-		for range 16 {
+		memory.fillTo(60)
+		for range 40 {
 			dialRaw(t, sc.addr)
 		}
 		time.AfterFunc(time.Second/2, func() { memory.fillTo(20) })

@@ -75,7 +75,7 @@ type Usage struct {
 // that sum counts for each open socket. Version 1 has only the total of all kernel memory.
 const (
 	socketInCache  = 1 << 10
-	socketInKernel = 8 << 10
+	socketInKernel = 4 << 10
 )
 
 // Usage reads the usage of a group in which so many sockets are open.

@@ -87,7 +87,7 @@ func TestCachesDoNotCountButSocketsDo(t *testing.T) {
 		want    Usage
 	}{
 		{v2, 0, Usage{21 << 20, 2 << 20}}, {v2, 1024, Usage{22 << 20, 2 << 20}}, {v2, 20000, Usage{30 << 20, 2 << 20}},
-		{v1, 0, Usage{21 << 20, 0}}, {v1, 1024, Usage{29 << 20, 0}}, {v1, 20000, Usage{30 << 20, 0}},
+		{v1, 0, Usage{21 << 20, 0}}, {v1, 1024, Usage{25 << 20, 0}}, {v1, 20000, Usage{30 << 20, 0}},
 	} {
 		if got := c.group.Usage(c.sockets); got != c.want || c.group.ChargesBuffers() != (c.group == v2) {
 			t.Errorf("version %d with %d sockets: got %+v, want %+v", c.group.version, c.sockets, got, c.want)

@@ -21,8 +21,8 @@ import (
 
 // Host is the server that a Guard protects. The Guard calls it from any goroutine. Only EvictIdle may block or call the Guard.
 type Host interface {
-	// Sockets returns the number of all open sockets, and of those of clients.
-	Sockets() (all, clients int)
+	// Sockets returns the number of all open sockets, of those of clients, and of long-lived ones among these.
+	Sockets() (all, clients, longLived int)
 	// EvictIdle closes an idle client connection, and reports whether there was one.
 	EvictIdle() bool
 	// ReleaseUnused gives up the memory that the server keeps for reuse.
@@ -92,7 +92,7 @@ func (g *Guard) Admit(p Priority, passing int64) bool {
 func (g *Guard) hasRoom(p Priority, passing int64) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.last.roomForClients(p)-g.admitted < inputCost && (g.admitted > 0 || time.Since(g.readAt) >= refusalTime) {
+	if age := time.Since(g.readAt); age >= time.Second || g.last.roomForClients(p)-g.admitted < inputCost && (g.admitted > 0 || age >= refusalTime) {
 		g.read()
 	}
 	fits := func() bool { return !g.last.isCrowd() || g.last.roomForClients(p)+passing >= 0 }
@@ -138,6 +138,14 @@ func (g *Guard) note(bytes int64) {
 	}
 	g.unread.Store(room / 2)
 	g.ReadSoon() // no further event may follow
+}
+
+// Expire makes the next event cause a reading. Call it about once a second, because an app in the same
+// container grows without one.
+func (g *Guard) Expire() {
+	if g != nil {
+		g.unread.Store(0)
+	}
 }
 
 // ReadSoon asks for a reading within the next moments.
@@ -215,7 +223,7 @@ func (g *Guard) collect() {
 // measure takes a reading, and sets the limits that follow from it.
 func (g *Guard) measure() {
 	r := reading{limit: g.memory.Limit(), resetting: time.Since(g.resetAt) < cautionTime}
-	r.sockets, r.clients = g.host.Sockets()
+	r.sockets, r.clients, r.longLived = g.host.Sockets()
 	r.Usage = g.memory.Usage(r.sockets)
 	g.last, g.admitted, g.readAt = r, 0, time.Now()
 	g.unread.Store(r.room(survival) / 2)

@@ -14,12 +14,12 @@ const mib = 1 << 20
 
 // model is a container with its server, as the Memory and the Host of a Guard.
 type model struct {
-	limit, app            int64
-	live, garbage         int64
-	buffers               int64 // all of them belong to slow clients
-	sockets, idle         int
-	heapLimit, growth     int64
-	readings, collections int
+	limit, app             int64
+	live, garbage          int64
+	buffers                int64 // all of them belong to slow clients
+	sockets, tunnels, idle int
+	heapLimit, growth      int64
+	readings, collections  int
 }
 
 func newModel(limit int64) (*model, *Guard) {
@@ -37,7 +37,9 @@ func (m *model) Collect()                      { m.garbage, m.collections = 0, m
 func (*model) ReleaseUnused()                  {}
 func (*model) ShrinkCode()                     {}
 func (*model) NextCollection() <-chan struct{} { return nil }
-func (m *model) Sockets() (all, clients int)   { return m.sockets, m.idle + (m.sockets-m.idle)/2 }
+func (m *model) Sockets() (all, clients, longLived int) {
+	return m.sockets, m.sockets - m.tunnels, m.tunnels
+}
 
 func (m *model) Usage(int) Usage {
 	m.readings++
@@ -63,7 +65,7 @@ func (m *model) ResetSlowest(bytes, spared int64) bool {
 // addTunnels opens WebSockets of the measured size until one is refused, and returns their number.
 func (m *model) addTunnels(g *Guard) (n int) {
 	for ; g.Admit(LongLived, 0); n++ {
-		m.sockets, m.live = m.sockets+2, m.live+5<<10
+		m.sockets, m.tunnels, m.live = m.sockets+2, m.tunnels+1, m.live+5<<10
 	}
 	return n
 }
@@ -196,6 +198,31 @@ func TestASidecarWithRoomRarelyReads(t *testing.T) {
 		}
 		if m.readings > 100 {
 			t.Errorf("%d readings", m.readings)
+		}
+	})
+}
+
+func TestPagesAreServedAlthoughTheSidecarHasGrownSinceItsLastTunnel(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		m, g := newModel(64 * mib)
+		m.addTunnels(g)
+		m.live += 6 * mib
+		<-time.After(time.Second)
+		if !g.Admit(Connection, 0) {
+			t.Error("refused")
+		}
+	})
+}
+
+func TestAnAppThatHasGrownIsSeenWithinASecond(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		m, g := newModel(256 * mib)
+		g.NoteEvents(1)
+		m.app = 180 * mib
+		<-time.After(time.Second)
+		g.Expire()
+		if g.NoteEvents(1); m.growth > 64*mib {
+			t.Errorf("requests may take %d MiB", m.growth/mib)
 		}
 	})
 }

@@ -31,9 +31,9 @@ const fewSockets = 256
 // reading is the state of a container at one time. Its methods are the rules, as pure functions.
 type reading struct {
 	Usage
-	limit            int64
-	sockets, clients int
-	resetting        bool // Slow clients have just been reset.
+	limit                       int64
+	sockets, clients, longLived int
+	resetting                   bool // Slow clients have just been reset.
 }
 
 // own returns the sidecar's part of the usage. The buffers of an app in the same container cannot be told from its own.
@@ -75,6 +75,9 @@ func (r reading) incoming() int64 {
 // roomForClients is room for new clients. It allows for a message for each client, which may use a part of the margin.
 // They may all leave while the sidecar has no CPU, and the kernel accepts their FINs even beyond the limit.
 func (r reading) roomForClients(p Priority) int64 {
+	if p != LongLived && r.clients-r.longLived < fewSockets && r.Buffers < 2*r.step() {
+		return r.room(survival) // pages are served, however far long-lived connections have got
+	}
 	messages := int64(r.clients)*messageCost - r.margin(survival)
 	return r.free(max(messages, r.incoming())) + r.reusable() - r.margin(p)
 }
