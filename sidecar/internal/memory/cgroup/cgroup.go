@@ -65,7 +65,7 @@ func (g *Group) Limit() int64 { return g.limit }
 
 // Usage is the memory of all processes of a group, in bytes.
 type Usage struct {
-	// Needed is what the kernel cannot reclaim. Cached files are not part of it, but those on a tmpfs are.
+	// Needed is the memory that the kernel cannot reclaim. Cached files are not part of it, but those on a tmpfs are.
 	Needed int64
 	// Buffers is the part of Needed in socket buffers.
 	Buffers int64

@@ -9,7 +9,7 @@ import (
 	"outrider/sidecar/internal/memory/heap"
 )
 
-// Memory is what a Guard watches. [Container] is the real one. The Guard makes one call at a time.
+// Memory is the memory that a Guard watches. [Container] is the real one. The Guard makes one call at a time.
 type Memory interface {
 	// Limit returns the bytes above which the kernel kills the sidecar.
 	Limit() int64
@@ -27,7 +27,7 @@ type Memory interface {
 
 // Usage is one reading of the memory, in bytes.
 type Usage struct {
-	Container int64 // Container is what the kernel cannot reclaim from the container's processes.
+	Container int64 // Container is the memory that the kernel cannot reclaim from the container's processes.
 	Buffers   int64 // Buffers is the part of Container in socket buffers.
 	Heap      int64 // Heap is all that the Go runtime holds.
 	Garbage   int64 // Garbage is the part of Heap that a collection would free.

@@ -90,7 +90,7 @@ func TestLongLivedConnectionsAreRefusedFirstAndTheAppsLast(t *testing.T) {
 
 func TestNoBurstOfConnectionsOutrunsTheReadings(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
-		rapid.SyncTest(r, func(r *rapid.T) {
+		faketime.Property(r, func(r *rapid.T) {
 			m, g := newModel(rapid.Int64Range(64, 256).Draw(r, "limit") * mib)
 			size := rapid.Int64Range(4<<10, inputCost-SocketCost).Draw(r, "size")
 			for g.Admit(Connection, 0) {

@@ -18,7 +18,7 @@ type Request struct {
 	Times
 }
 
-// Course is what has happened to a request on its way.
+// Course describes the way of a request, from its decision to its end.
 type Course struct {
 	Cluster string // empty: none was selected
 	Rule    string // part of the router that decided; may be empty

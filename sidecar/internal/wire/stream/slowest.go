@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// leastFreed is what the end of a slow client frees besides its backlog, in bytes: its sockets and their bookkeeping.
+// leastFreed is the number of bytes that the end of a slow client frees besides its backlog: its sockets and their bookkeeping.
 const leastFreed = 16 << 10
 
 // ResetSlowest resets connections whose data waits in the kernel, until that frees about this many bytes, and returns
