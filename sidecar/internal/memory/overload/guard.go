@@ -170,23 +170,24 @@ func (g *Guard) Run(ctx context.Context) {
 			return
 		case <-collected:
 			collected = g.memory.NextCollection()
+			g.look(refusalTime)
 		case <-g.wake:
 			select {
 			case <-ctx.Done():
 			case <-time.After(settleTime):
+				g.look(settleTime)
 			}
 		}
-		g.look()
 	}
 }
 
 // maxEvictions bounds the idle connections that one look closes.
 const maxEvictions = 256
 
-// look reads the memory, and closes idle connections if requests lack room.
-func (g *Guard) look() {
+// look reads the memory unless the last reading is younger than maxAge, and closes idle connections if requests lack room.
+func (g *Guard) look(maxAge time.Duration) {
 	g.mu.Lock()
-	if time.Since(g.readAt) >= refusalTime {
+	if time.Since(g.readAt) >= maxAge {
 		g.read()
 	}
 	r := g.last
