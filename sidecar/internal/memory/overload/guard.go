@@ -79,20 +79,26 @@ const (
 // Admit reports whether there is memory for a new client. If not, it tries to close idle ones in its place.
 // passing is memory in use that is about to be free again.
 func (g *Guard) Admit(p Priority, passing int64) bool {
-	if g == nil || g.hasRoom(p, passing) {
+	if g == nil {
 		return true
 	}
-	replaces := 1
-	if p == LongLived {
-		replaces = tunnelSize
+	fits, r := g.hasRoom(p, passing)
+	switch {
+	case fits:
+		return true
+	case p != LongLived:
+		return g.host.EvictIdle()
 	}
-	return g.evict(replaces) == replaces
+	// The first ordinary clients would be admitted again at once, so their memory is not to be had.
+	return !r.hasFewOrdinaryClients() && g.evict(tunnelSize) == tunnelSize
 }
 
-func (g *Guard) hasRoom(p Priority, passing int64) bool {
+// hasRoom also returns the reading by which it has decided.
+func (g *Guard) hasRoom(p Priority, passing int64) (bool, reading) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if age := time.Since(g.readAt); age >= time.Second || g.last.roomForClients(p)-g.admitted < inputCost && (g.admitted > 0 || age >= refusalTime) {
+	age, isTight := time.Since(g.readAt), g.last.roomForClients(p)-g.admitted < inputCost
+	if age >= time.Second || isTight && (g.admitted > 0 || age >= refusalTime) {
 		g.read()
 	}
 	fits := func() bool { return !g.last.isCrowd() || g.last.roomForClients(p)+passing >= 0 }
@@ -100,10 +106,10 @@ func (g *Guard) hasRoom(p Priority, passing int64) bool {
 		g.collect()
 	}
 	if !fits() {
-		return false
+		return false, g.last
 	}
 	g.admitted += inputCost
-	return true
+	return true, g.last
 }
 
 // evict closes up to n idle connections, and returns how many.

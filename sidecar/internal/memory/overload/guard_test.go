@@ -65,6 +65,7 @@ func (m *model) ResetSlowest(bytes, spared int64) bool {
 // addTunnels opens WebSockets of the measured size until one is refused, and returns their number.
 func (m *model) addTunnels(g *Guard) (n int) {
 	for ; g.Admit(LongLived, 0); n++ {
+		<-time.After(time.Millisecond)
 		m.sockets, m.tunnels, m.live = m.sockets+2, m.tunnels+1, m.live+5<<10
 	}
 	return n
@@ -132,7 +133,7 @@ func TestIdleConnectionsMakeRoomForNewOnes(t *testing.T) {
 	faketime.Test(t, func(t *testing.T) {
 		m, g := newModel(64 * mib)
 		m.sockets, m.idle = 7000, 7000
-		if n := m.addTunnels(g); n < 2000 || m.idle > 0 {
+		if n := m.addTunnels(g); n < 2000 || m.idle > fewSockets {
 			t.Errorf("%d tunnels are admitted, and %d connections are still idle", n, m.idle)
 		}
 	})
@@ -223,6 +224,17 @@ func TestAnAppThatHasGrownIsSeenWithinASecond(t *testing.T) {
 		g.Expire()
 		if g.NoteEvents(1); m.growth > 64*mib {
 			t.Errorf("requests may take %d MiB", m.growth/mib)
+		}
+	})
+}
+
+func TestTunnelsDoNotTakeThePlaceOfTheLastIdleConnections(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		m, g := newModel(64 * mib)
+		m.addTunnels(g)
+		m.sockets, m.idle = m.sockets+100, 100
+		if n := m.addTunnels(g); n > 0 {
+			t.Errorf("%d further tunnels are admitted", n)
 		}
 	})
 }

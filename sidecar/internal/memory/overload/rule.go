@@ -42,6 +42,8 @@ func (r reading) own() int64 { return r.Heap + int64(r.sockets)*SocketCost + r.B
 // isCrowd reports whether sockets are a part of the usage that is worth limiting.
 func (r reading) isCrowd() bool { return r.sockets >= fewSockets || r.Buffers >= 2*r.step() }
 
+func (r reading) hasFewOrdinaryClients() bool { return r.clients-r.longLived < fewSockets }
+
 // step is the unit of the margins. Its fixed part keeps the program's code in the cache of a small container.
 func (r reading) step() int64 { return 3<<19 + r.limit/64 }
 
@@ -75,7 +77,7 @@ func (r reading) incoming() int64 {
 // roomForClients is room for new clients. It allows for a message for each client, which may use a part of the margin.
 // They may all leave while the sidecar has no CPU, and the kernel accepts their FINs even beyond the limit.
 func (r reading) roomForClients(p Priority) int64 {
-	if p != LongLived && r.clients-r.longLived < fewSockets && r.Buffers < 2*r.step() {
+	if p != LongLived && r.hasFewOrdinaryClients() && r.Buffers < 2*r.step() {
 		return r.room(survival) // pages are served, however far long-lived connections have got
 	}
 	messages := int64(r.clients)*messageCost - r.margin(survival)
