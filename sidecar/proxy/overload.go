@@ -22,6 +22,7 @@ func (h *overloadHost) Sockets() (all, clients, longLived int) {
 }
 
 func (h *overloadHost) LimitGrowth(bytes int64) { h.loop.LimitGrowth(bytes) }
+func (h *overloadHost) RequestMemory() int64    { return h.budget.RequestMemory() }
 func (h *overloadHost) ReleaseUnused()          { h.loop.EndIdleWorkers() }
 func (h *overloadHost) EvictIdle() bool         { return (*Server)(h).evictIdle("memory") }
 
@@ -92,7 +93,7 @@ func (s *Server) awaitMemory(l *Listener, shortSince *time.Duration) bool {
 		*shortSince = s.clock()
 	}
 	left := *shortSince + acceptPatience - s.clock()
-	return left > 0 && within(left, admits)
+	return left > 0 && within(left, admits) || priority != overload.LongLived && s.evictIdle("memory")
 }
 
 // isLongLived reports whether the request opens a WebSocket or another tunnel, or comes from an EventSource.

@@ -23,6 +23,8 @@ import (
 type Host interface {
 	// Sockets returns the number of all open sockets, of those of clients, and of long-lived ones among these.
 	Sockets() (all, clients, longLived int)
+	// RequestMemory returns the bytes that running and waiting requests take.
+	RequestMemory() int64
 	// EvictIdle closes an idle client connection, and reports whether there was one.
 	EvictIdle() bool
 	// ReleaseUnused gives up the memory that the server keeps for reuse.
@@ -76,7 +78,7 @@ const (
 	tunnelSize = 3
 )
 
-// Admit reports whether there is memory for a new client. If not, it tries to close idle ones in its place.
+// Admit reports whether there is memory for a new client. If not, it may close idle ones in its place.
 // passing is memory in use that is about to be free again.
 func (g *Guard) Admit(p Priority, passing int64) bool {
 	if g == nil {
@@ -86,6 +88,8 @@ func (g *Guard) Admit(p Priority, passing int64) bool {
 	switch {
 	case fits:
 		return true
+	case !r.lastsWithoutRequests(r.roomForClients(p)):
+		return false
 	case p != LongLived:
 		return g.host.EvictIdle()
 	}
@@ -190,7 +194,7 @@ func (g *Guard) Run(ctx context.Context) {
 // maxEvictions bounds the idle connections that one look closes.
 const maxEvictions = 256
 
-// look reads the memory unless the last reading is younger than maxAge, and closes idle connections if requests lack room.
+// look reads the memory unless the last reading is younger than maxAge, and closes idle connections if they take the room of requests.
 func (g *Guard) look(maxAge time.Duration) {
 	g.mu.Lock()
 	if time.Since(g.readAt) >= maxAge {
@@ -198,7 +202,7 @@ func (g *Guard) look(maxAge time.Duration) {
 	}
 	r := g.last
 	g.mu.Unlock()
-	if lacking := -r.room(Connection); lacking > 0 && r.isCrowd() {
+	if lacking := -r.room(Connection); r.lastsWithoutRequests(-lacking) && r.isCrowd() {
 		g.evict(int(min(lacking/SocketCost, maxEvictions)))
 	}
 }
@@ -231,6 +235,7 @@ func (g *Guard) collect() {
 func (g *Guard) measure() {
 	r := reading{limit: g.memory.Limit(), resetting: time.Since(g.resetAt) < cautionTime}
 	r.sockets, r.clients, r.longLived = g.host.Sockets()
+	r.requests = g.host.RequestMemory()
 	r.Usage = g.memory.Usage(r.sockets)
 	g.last, g.admitted, g.readAt = r, 0, time.Now()
 	g.unread.Store(r.room(survival) / 2)

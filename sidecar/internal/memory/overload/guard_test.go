@@ -15,6 +15,7 @@ const mib = 1 << 20
 // model is a container with its server, as the Memory and the Host of a Guard.
 type model struct {
 	limit, app             int64
+	requests               int64 // a part of live
 	live, garbage          int64
 	buffers                int64 // all of them belong to slow clients
 	sockets, tunnels, idle int
@@ -35,6 +36,7 @@ func (m *model) Limit() int64                  { return m.limit }
 func (m *model) LimitHeap(bytes int64)         { m.heapLimit = bytes }
 func (m *model) Collect()                      { m.garbage, m.collections = 0, m.collections+1 }
 func (*model) ReleaseUnused()                  {}
+func (m *model) RequestMemory() int64          { return m.requests }
 func (*model) ShrinkCode()                     {}
 func (*model) NextCollection() <-chan struct{} { return nil }
 func (m *model) Sockets() (all, clients, longLived int) {
@@ -235,6 +237,17 @@ func TestTunnelsDoNotTakeThePlaceOfTheLastIdleConnections(t *testing.T) {
 		m.sockets, m.idle = m.sockets+100, 100
 		if n := m.addTunnels(g); n > 0 {
 			t.Errorf("%d further tunnels are admitted", n)
+		}
+	})
+}
+
+func TestABurstOfRequestsClosesNoIdleConnection(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		m, g := newModel(64 * mib)
+		m.sockets, m.idle, m.live, m.requests = 5000, 5000, 40*mib, 25*mib
+		admitted := g.Admit(Connection, 0)
+		if g.look(0); admitted || m.idle < 5000 {
+			t.Errorf("admitted: %t; %d connections are left", admitted, m.idle)
 		}
 	})
 }

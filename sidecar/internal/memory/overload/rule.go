@@ -33,7 +33,8 @@ type reading struct {
 	Usage
 	limit                       int64
 	sockets, clients, longLived int
-	resetting                   bool // Slow clients have just been reset.
+	requests                    int64 // Running and waiting requests take so many bytes.
+	resetting                   bool  // Slow clients have just been reset.
 }
 
 // own returns the sidecar's part of the usage. The buffers of an app in the same container cannot be told from its own.
@@ -83,6 +84,10 @@ func (r reading) roomForClients(p Priority) int64 {
 	messages := int64(r.clients)*messageCost - r.margin(survival)
 	return r.free(max(messages, r.incoming())) + r.reusable() - r.margin(p)
 }
+
+// lastsWithoutRequests reports whether a room would be negative even after the present requests have ended. Only
+// then are idle connections closed for it, since a burst passes.
+func (r reading) lastsWithoutRequests(room int64) bool { return room+r.requests+r.Buffers < 0 }
 
 // spare returns the bytes that garbage and cached files may take. They must leave room for a message in each socket,
 // and for data that grows between readings.
