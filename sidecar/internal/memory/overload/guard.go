@@ -209,12 +209,15 @@ func (g *Guard) look(maxAge time.Duration) {
 
 // read takes a reading, and acts on it. The caller holds mu.
 func (g *Guard) read() {
-	if g.measure(); g.last.needsCollection() {
+	g.measure()
+	// Pools and idle goroutines keep the memory of an earlier crowd, which must go before any client does.
+	mayHoldUnused := g.last.isCrowd() && g.last.room(Connection) < 0 && time.Since(g.collectedAt) >= 2*collectEvery
+	if mayHoldUnused || g.last.needsCollection() {
 		g.collect()
 	}
 	r := g.last
 	if lacking := -r.room(survival); lacking > 0 && g.readAt.After(g.searchAfter) {
-		if g.host.ResetSlowest(lacking+r.step(), r.step()) {
+		if g.host.ResetSlowest(lacking+r.step(), max(r.step()-lacking, 0)) {
 			g.resetAt = g.readAt
 			g.unread.Store(0)
 			g.ReadSoon()
