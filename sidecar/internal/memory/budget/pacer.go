@@ -154,10 +154,14 @@ func (p *Pacer) Leave(c Conn) {
 // hasRoom reports whether a request that has waited so long may start. The caller holds mu.
 func (p *Pacer) hasRoom(now, waited int64) bool {
 	b := p.budget
-	if p.running < p.window || p.main.hasRoom(1, now, b.maxWait.Load()) {
+	u := b.usage()
+	// In a filling container, a request had better wait here: it takes less memory than after routing, and has no timeout.
+	if p.running < p.window && !u.outnumbersContainerRoom(3) || p.main.hasRoom(1, now, b.maxWait.Load()) {
 		return true
 	}
-	u := b.usage()
+	if u.outnumbersContainerRoom(1) {
+		return false
+	}
 	demand := u.demand(p.running, b.pacers.readAhead.expected(now))
 	return u.isPlentiful(demand) || p.running < u.downloads() || waited >= millis(patience) && u.fitsAll(demand, b.pacers.waiting.Load())
 }

@@ -341,3 +341,13 @@ func TestArrivalsDoNotDelayTheGrowthOfTheWindow(t *testing.T) {
 		expectRunning(t, "on a fast link", photos, 2)
 	})
 }
+
+func TestPacingBeginsAtHalfOfTheContainersRoom(t *testing.T) {
+	withLimit(t, 16*mib, func(t *testing.T, h *host) {
+		h.LimitGrowth(40 * downloadCost)
+		expectRunning(t, "downloads", h.newVisitor().download(100), 20)
+		if h.Waiting() > 0 {
+			t.Errorf("%d requests wait outside the pacer", h.Waiting())
+		}
+	})
+}

@@ -138,10 +138,10 @@ func (u usage) reserveIsLow() bool {
 func (b *Budget) ReserveIsLow() bool { return b.usage().withoutCaller().reserveIsLow() }
 
 // IsShort reports whether requests take over half of the memory that idle connections leave them.
-// Transfers should then use small buffers.
+// Transfers should then use small buffers. That also holds while the container is full.
 func (b *Budget) IsShort() bool {
 	limit, idle := b.limit.Load(), b.idle.Load()
-	return limit != 0 && b.used()-idle > (limit-idle)/plentyDivisor
+	return limit != 0 && (b.used()-idle > (limit-idle)/plentyDivisor || b.containerRoom() < 0)
 }
 
 // Fits reports whether this many more bytes stay within the limit.
