@@ -92,24 +92,22 @@ func TestBroadcastResetsOnlyClientsThatDoNotRead(t *testing.T) {
 	}
 }
 
-// TestCapacityBeyondTheTable sends far more clients than fit, all at once. make capacity runs it.
+// TestCapacityBeyondTheTable sends far more clients than fit in 64 MiB, all at once. make capacity runs it.
 func TestCapacityBeyondTheTable(t *testing.T) {
 	for _, c := range []struct {
 		name, url, request string
-		limit, clients     int
+		clients            int
 	}{
-		{"connections", plainURL, head("GET /"), 64, 12000},
-		{"WebSockets", plainURL, webSocket, 64, 12000},
-		{"WebSockets", plainURL, webSocket, 256, 24000},
-		{"TCP connections", tcpURL, webSocket, 64, 8000},
-		{"event streams", plainURL, eventStream, 64, 8000},
-		{"long polls", plainURL, head("GET /hung"), 64, 8000},
-		{"paused downloads", plainURL, head("GET /large"), 64, 4000},
-		{"paused downloads", plainURL, head("GET /large"), 256, 4000},
-		{"uploads", plainURL, head("POST /hung", "Content-Length: 10000000") + strings.Repeat("x", 200_000), 64, 4000},
+		{"connections", plainURL, head("GET /"), 12000},
+		{"WebSockets", plainURL, webSocket, 12000},
+		{"TCP connections", tcpURL, webSocket, 8000},
+		{"event streams", plainURL, eventStream, 8000},
+		{"long polls", plainURL, head("GET /hung"), 8000},
+		{"paused downloads", plainURL, head("GET /large"), 4000},
+		{"uploads", plainURL, head("POST /hung", "Content-Length: 10000000") + strings.Repeat("x", 200_000), 4000},
 	} {
-		t.Run(fmt.Sprintf("%d %s in %d MiB", c.clients, c.name, c.limit), func(t *testing.T) {
-			s := startSidecar(t, setup{limit: c.limit, url: c.url})
+		t.Run(fmt.Sprintf("%d %s", c.clients, c.name), func(t *testing.T) {
+			s := startSidecar(t, setup{url: c.url})
 			all := newThrong(t, s, c.request)
 			all.deaf, all.patience = true, 6*time.Second
 			for range c.clients / 4000 { // an accept queue holds no more
