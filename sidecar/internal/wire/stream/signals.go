@@ -72,9 +72,6 @@ func (s *signals) awaitWritable(by int64, other *Conn) error {
 	return s.interrupted(by)
 }
 
-// dropTokens frees the channels of earlier waits. Only the owner may call it, while no task waits.
-func (s *signals) dropTokens() { s.readToken, s.writeToken = nil, nil }
-
 // wakeReader wakes a waiting read, and reports whether there was one.
 func (s *signals) wakeReader() bool {
 	if s.flags.And(^readWaits)&readWaits == 0 {

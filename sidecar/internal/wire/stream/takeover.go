@@ -11,9 +11,6 @@ func (c *Conn) TakeOver(h Multiplexer) {
 	c.setHandler(h)
 	c.wantsMore, c.multiplexed = false, true
 	c.BeginUse()
-	if t, ok := c.transport.(interface{ dropTokens() }); ok {
-		t.dropTokens()
-	}
 	c.Resume(func() Next { return Keep })
 }
 
