@@ -31,6 +31,8 @@ type Usage struct {
 	Buffers   int64 // Buffers is the part of Container in socket buffers.
 	Heap      int64 // Heap is all that the Go runtime holds.
 	Garbage   int64 // Garbage is the part of Heap that a collection would free.
+
+	FreeBuffers bool // Socket buffers do not count for the limit.
 }
 
 // Container is the Memory of this process's container.
@@ -54,7 +56,7 @@ func (c *Container) Usage(sockets int) Usage {
 	held, garbage := heap.Usage()
 	// With many processors, the kernel updates its statistics late. Most of this estimate is certainly in use.
 	own := (held+int64(sockets)*SocketCost)/4*3 + all.Buffers
-	return Usage{Container: max(all.Needed, own), Buffers: all.Buffers, Heap: held, Garbage: garbage}
+	return Usage{Container: max(all.Needed, own), Buffers: all.Buffers, Heap: held, Garbage: garbage, FreeBuffers: !c.group.ChargesBuffers()}
 }
 
 // LimitHeap implements Memory.

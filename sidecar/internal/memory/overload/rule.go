@@ -63,12 +63,20 @@ func (r reading) reusable() int64 { return min(r.Garbage, r.step()) }
 // room returns the bytes that running work of a priority may still take; negative if its margin is used.
 func (r reading) room(p Priority) int64 { return r.free(r.incoming()) + r.reusable() - r.margin(p) }
 
+// messages returns the bytes that a message in each of so many sockets adds to the usage.
+func (r reading) messages(sockets int) int64 {
+	if r.FreeBuffers {
+		return 0
+	}
+	return int64(sockets) * messageCost
+}
+
 // incoming returns the bytes to keep free for data that may arrive before the sidecar runs again. That is a broadcast
 // to all clients, but at most half of what buffers could take. Once clients had to be reset, the others are filling
 // their buffers too.
 func (r reading) incoming() int64 {
 	forBuffers := max(r.free(0)+r.Buffers-r.margin(survival), 0)
-	broadcast := min(int64(r.clients)*2*messageCost, forBuffers/2)
+	broadcast := min(2*r.messages(r.clients), forBuffers/2)
 	if r.resetting {
 		return broadcast + r.Buffers/3
 	}
@@ -81,7 +89,7 @@ func (r reading) roomForClients(p Priority) int64 {
 	if p != LongLived && r.hasFewOrdinaryClients() && r.Buffers < 2*r.step() {
 		return r.room(survival) // pages are served, however far long-lived connections have got
 	}
-	messages := int64(r.clients)*messageCost - r.margin(survival)
+	messages := r.messages(r.clients) - r.margin(survival)
 	return r.free(max(messages, r.incoming())) + r.reusable() - r.margin(p)
 }
 
@@ -92,7 +100,7 @@ func (r reading) lastsWithoutRequests(room int64) bool { return room+r.requests+
 // spare returns the bytes that garbage and cached files may take. They must leave room for a message in each socket,
 // and for data that grows between readings.
 func (r reading) spare() int64 {
-	return r.free(0) - r.margin(LongLived) - int64(r.sockets)*messageCost - min(r.Buffers, 8<<20)
+	return r.free(0) - r.margin(LongLived) - r.messages(r.sockets) - min(r.Buffers, 8<<20)
 }
 
 // heapLimit returns the size at which garbage is collected. It stays above what the heap needs, or the collector
