@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"outrider/scripting/support/fieldpath"
+	"outrider/sidecar/internal/base/jsondiff"
 )
 
 // line returns method, path and query for messages.
@@ -35,7 +37,7 @@ func (r *rules) shownQuestion(q *question) *question {
 	shown := *q
 	shown.path, shown.query, shown.headers, shown.body = r.shown(q.path), pairs(q.query), pairs(q.headers), r.shown(q.body)
 	if shown.body != q.body {
-		shown.json = nil // it still has the value, so the bodies are compared as text
+		shown.isJSON = false // a placeholder may have spoiled it
 	}
 	return &shown
 }
@@ -104,8 +106,8 @@ func (q *question) similarity(to *question) float64 {
 	}
 	if q.body == to.body {
 		score += 2
-	} else if q.json != nil && to.json != nil {
-		score += 1 / float64(1+len(compareJSON("", to.json, q.json)))
+	} else if q.isJSON && to.isJSON {
+		score += 1 / float64(1+len(compareJSON([]byte(to.body), []byte(q.body))))
 	}
 	return score
 }
@@ -145,8 +147,8 @@ func (r *rules) difference(q, from *question) string {
 }
 
 func (q *question) bodyDifference(from *question) []string {
-	if q.json != nil && from.json != nil {
-		return compareJSON("", q.json, from.json)
+	if q.isJSON && from.isJSON {
+		return compareJSON([]byte(q.body), []byte(from.body))
 	}
 	at := 0
 	for at < min(len(q.body), len(from.body)) && q.body[at] == from.body[at] {
@@ -158,7 +160,7 @@ func (q *question) bodyDifference(from *question) []string {
 func excerpt(s string, at int) string { return s[at:min(len(s), at+40)] }
 
 func comparePairs(what string, now, recorded [][2]string) (all []string) {
-	asMap := func(pairs [][2]string) map[string]any {
+	asJSON := func(pairs [][2]string) []byte {
 		m := map[string]any{}
 		for _, p := range pairs {
 			values, _ := m[p[0]].([]any)
@@ -169,59 +171,39 @@ func comparePairs(what string, now, recorded [][2]string) (all []string) {
 				m[name] = values[0]
 			}
 		}
-		return m
+		text, _ := json.Marshal(m) // it has only strings
+		return text
 	}
-	for _, text := range compareJSON("", asMap(now), asMap(recorded)) {
+	for _, text := range compareJSON(asJSON(now), asJSON(recorded)) {
 		all = append(all, what+": "+text)
 	}
 	return all
 }
 
-// compareJSON describes the differences between two JSON values, one text for each.
-func compareJSON(path string, now, recorded any) (all []string) {
-	if objects, ok := now.(map[string]any); ok {
-		if others, ok := recorded.(map[string]any); ok {
-			return compareObjects(path, objects, others)
+// compareJSON describes the differences between two JSON texts, one text for each.
+func compareJSON(now, recorded []byte) (all []string) {
+	for d := range jsondiff.Differences(now, recorded, nil) {
+		is, was := "missing", "not recorded"
+		if d.Left != nil {
+			is = shorten(string(d.Left))
 		}
-	}
-	if list, ok := now.([]any); ok {
-		if other, ok := recorded.([]any); ok && len(list) == len(other) {
-			for i := range list {
-				all = append(all, compareJSON(fmt.Sprintf("%s[%d]", path, i), list[i], other[i])...)
-			}
-			return all
+		if d.Right != nil {
+			was = "recorded " + shorten(string(d.Right))
 		}
-	}
-	a, b := showJSON(now), showJSON(recorded)
-	if a == b {
-		return nil
-	}
-	if path == "" {
-		path = "the value"
-	}
-	return []string{fmt.Sprintf("%s is %s, recorded %s", printable(path), shorten(a), shorten(b))}
-}
-
-func compareObjects(path string, now, recorded map[string]any) (all []string) {
-	keys := slices.AppendSeq(slices.Collect(maps.Keys(now)), maps.Keys(recorded))
-	slices.Sort(keys)
-	for _, key := range slices.Compact(keys) {
-		at := strings.TrimPrefix(path+"."+key, ".")
-		mine, here := now[key]
-		other, there := recorded[key]
-		switch {
-		case !there:
-			all = append(all, fmt.Sprintf("%s is %s, not recorded", printable(at), shorten(showJSON(mine))))
-		case !here:
-			all = append(all, fmt.Sprintf("%s is missing, recorded %s", printable(at), shorten(showJSON(other))))
-		default:
-			all = append(all, compareJSON(at, mine, other)...)
-		}
+		all = append(all, printable(placeOf(d.Path))+" is "+is+", "+was)
 	}
 	return all
 }
 
-func showJSON(value any) string {
-	text, _ := json.Marshal(value) // what was JSON is JSON
-	return string(text)
+// placeOf names one value, such as lines[0].sku. Its keys are spelled as in the option ignore.
+func placeOf(path fieldpath.Path) string {
+	var place strings.Builder
+	for _, step := range path {
+		if step.Kind == fieldpath.Item {
+			fmt.Fprintf(&place, "[%d]", step.Index)
+		} else {
+			place.WriteString("." + step.Key)
+		}
+	}
+	return cmp.Or(strings.TrimPrefix(place.String(), "."), "the value")
 }
