@@ -69,6 +69,8 @@ const (
 	DeliveriesDivisor = 4
 	// HeadroomDivisor gives the part that such deliveries free for the next requests when they are stuck.
 	HeadroomDivisor = 8
+	// A SpareShare has this part. In a container of 64 MiB, that holds two bodies of the default script.body with ease.
+	spareDivisor = 4
 	// CacheDivisor gives the part for compressed files.
 	CacheDivisor = 8
 )

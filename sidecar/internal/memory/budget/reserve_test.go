@@ -82,3 +82,18 @@ func TestShareHasItsPartOfTheLimitAndAQuarterOfThatIsGuaranteed(t *testing.T) {
 		}
 	})
 }
+
+func TestSpareMemoryIsRefusedBeforeRequestsWouldNotice(t *testing.T) {
+	for used, most := range map[int64]int64{0: 4 * mib, 6 * mib: 2 * mib, 12 * mib: mib, 16 * mib: 0} {
+		withLimit(t, 16*mib, func(t *testing.T, h *host) {
+			h.Charge(used)
+			wasShort := h.IsShort()
+			if !h.Compared.Reserve(most) || h.Compared.Reserve(1) {
+				t.Errorf("beside %d bytes, it is not exactly %d", used, most)
+			}
+			if h.Contended() != 0 || h.IsShort() != wasShort {
+				t.Errorf("beside %d bytes, it causes a shortage", used)
+			}
+		})
+	}
+}

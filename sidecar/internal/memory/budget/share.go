@@ -8,6 +8,8 @@ type Shares struct {
 	Parsed Share // Parsed holds the bodies that routers have parsed.
 	Copies Share // Copies are requests to a mirror.
 
+	Compared SpareShare // Compared holds the response bodies of mirrored requests and of their copies.
+
 	Subrequests SubrequestShare // Subrequests count with the requests that wait for them.
 
 	Responses       QueuedShare // Responses holds the large responses to subrequests, with a queue for each cluster.
@@ -19,6 +21,7 @@ func (s *Shares) init(b *Budget) {
 	s.Parsed = Share{budget: b, divisor: parsedDivisor}
 	s.Subrequests = SubrequestShare{share: Share{budget: b, divisor: subrequestsDivisor}, clusters: map[string]progress{}, overloaded: map[string]bool{}}
 	s.Copies = Share{budget: b, divisor: CopiesDivisor}
+	s.Compared.budget = b
 	s.Responses = QueuedShare{budget: b, divisor: responsesDivisor, guaranteed: minMembers, queues: map[string][]*Claim{}}
 	s.ParsedResponses = QueuedShare{budget: b, divisor: responsesDivisor, guaranteed: 1, computes: true, queues: map[string][]*Claim{}}
 }

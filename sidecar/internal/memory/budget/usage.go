@@ -139,9 +139,12 @@ func (b *Budget) ReserveIsLow() bool { return b.usage().withoutCaller().reserveI
 
 // IsShort reports whether requests take over half of the memory that idle connections leave them.
 // Transfers should then use small buffers. That also holds while the container is full.
-func (b *Budget) IsShort() bool {
+func (b *Budget) IsShort() bool { return b.isShortWith(0) }
+
+// isShortWith is IsShort as if so many more bytes were taken.
+func (b *Budget) isShortWith(bytes int64) bool {
 	limit, idle := b.limit.Load(), b.idle.Load()
-	return limit != 0 && (b.used()-idle > (limit-idle)/plentyDivisor || b.containerRoom() < 0)
+	return limit != 0 && (b.used()+bytes-idle > (limit-idle)/plentyDivisor || b.containerRoom() < bytes)
 }
 
 // Fits reports whether this many more bytes stay within the limit.
