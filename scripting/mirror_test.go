@@ -17,10 +17,23 @@ func TestAMirrorIsTheNameOfAnotherCluster(t *testing.T) {
 		"{ respond: { status: 200 }, mirror: 'two' }":                       "with respond and mirror, which requires a cluster",
 		"{ one: 0, mirror: 1 }":                                             `there is no cluster "mirror"`, // weights, as before there was a mirror
 		"{ cluster: 'one', mirror: 'two', on: { 429: 'two', 500: 'one' } }": "one two",
+
+		"{ cluster: 'one', mirror: { cluster: 'two', ignore: ['at', 'items[].id', '*'] } }": "one two at items[].id *",
+		"{ cluster: 'one', mirror: { cluster: 'two' } }":                                    "one two",
+		"{ cluster: 'one', mirror: { cluster: null, ignore: ['at'] } }":                     "one ",
+		"{ cluster: 'one', mirror: { ignore: ['at'] } }":                                    "mirror.cluster is undefined; expected a cluster name",
+		"{ cluster: 'one', mirror: { cluster: 'two', ignores: [] } }":                       `mirror has the unknown key "ignores"`,
+		"{ cluster: 'one', mirror: { cluster: 'two', ignore: 'at' } }":                      `mirror.ignore is the string "at"; expected a list`,
+		"{ cluster: 'one', mirror: { cluster: 'two', ignore: [/at/] } }":                    "mirror.ignore[0] is ",
+		"{ cluster: 'one', mirror: { cluster: 'two', ignore: ['a', 'items[0].id'] } }":      `mirror.ignore[1] is the string "items[0].id"; write [] for the items`,
+		"{ cluster: 'one', mirror: { cluster: 'two', ignore: Array(101).fill('a') } }":      "mirror.ignore has 101 paths",
 	} {
 		s := load(t, "function route() { return "+returned+"; }")
 		d := s.Route(get("/"))
-		got := d.Cluster + " " + d.Mirror
+		got := d.Cluster + " " + d.MirrorCluster()
+		if d.Mirror != nil {
+			got += " " + strings.Join(d.Mirror.Ignore, " ")
+		}
 		if d.Err != nil {
 			got = d.Err.Error()
 		}
@@ -34,8 +47,8 @@ func TestAMirrorStaysAfterAResponse(t *testing.T) {
 	s := load(t, "function route() { return { cluster: 'one', mirror: 'two', on: { 429: 'one', 500: 'two', 503: { respond: {} } } }; }")
 	d := s.Route(get("/"))
 	for status, want := range map[int]string{429: "two", 500: "", 503: ""} {
-		if next, ok := d.React(status); !ok || next.Mirror != want {
-			t.Errorf("after %d the mirror is %q, want %q", status, next.Mirror, want)
+		if next, ok := d.React(status); !ok || next.MirrorCluster() != want {
+			t.Errorf("after %d the mirror is %q, want %q", status, next.MirrorCluster(), want)
 		}
 	}
 }
@@ -44,6 +57,8 @@ func TestInvalidMirrorsAreReportedAtLoad(t *testing.T) {
 	s := load(t, `function route(req) {
   if (req.path === '/a') return { cluster: 'one', mirror: 5 };
   if (req.path === '/b') return { cluster: 'one', mirror: req.query.a ? 'two' : 'tow' };
+  if (req.path === '/c') return { cluster: 'one', mirror: { cluster: 'too', ignore: [req.path] } };
+  if (req.path === '/d') return { cluster: 'one', mirror: { cluster: req.query.to, ignore: ['a..b'] } };
   return { cluster: 'one', mirror: ['two'] };
 }`)
 	logged := ""
@@ -53,7 +68,9 @@ func TestInvalidMirrorsAreReportedAtLoad(t *testing.T) {
 	for _, want := range []string{
 		"route.js:2:59: returning this fails the request: mirror is the number 5; expected a cluster name",
 		`route.js:3:81: route returns "tow", which is not a cluster; did you mean "two"?`,
-		"route.js:4:36: returning this fails the request: mirror is an array",
+		`route.js:4:70: route returns "too", which is not a cluster`,
+		`returning this fails the request: mirror.ignore[0] is the string "a..b"; a key is missing`,
+		"route.js:6:36: returning this fails the request: mirror is an array",
 	} {
 		if !strings.Contains(logged, want) {
 			t.Errorf("the log lacks %s:\n%s", want, logged)

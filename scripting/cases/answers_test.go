@@ -39,6 +39,19 @@ func TestTableMocksTokensAndSubrequests(t *testing.T) {
 	mustContain(t, text(t, report), "mirror", `expected "two"`)
 }
 
+func TestTableExpectsTheFieldsThatAMirrorIgnores(t *testing.T) {
+	s := subject("function route() { return { cluster: 'one', mirror: { cluster: 'two', ignore: ['at', 'items[].id'] } } }")
+	report := run(t, s, `
+- { request: GET /, expect: { mirror: two } }
+- { request: GET /, expect: { mirror: { cluster: two, ignore: ['items[].id', at] } } }
+`)
+	if err := report.Err(); err != nil {
+		t.Error(err)
+	}
+	report = run(t, s, "- { request: GET /, expect: { mirror: { ignore: [] } } }\n")
+	mustContain(t, text(t, report), "mirror.ignore", "items[].id")
+}
+
 func TestJavaScriptTestsMockTokensAndSubrequests(t *testing.T) {
 	report := runJS(t, awaitingSubject(), `
 const ann = { token: { user: { sub: 'ann' } } };
@@ -57,6 +70,7 @@ func TestTablesNameKnownTokensAndClusters(t *testing.T) {
 		"- { request: GET /, token: { usr: {} }, expect: one }":          `the configuration has no token "usr"; did you mean "user"?`,
 		"- { request: GET /, token: { user: ann }, expect: one }":        "expected the claims of the token here, such as { sub: ann }, not text",
 		"- { request: GET /, ask: { tow: 200 }, expect: one }":           `ask: there is no cluster "tow"; did you mean "two"?`,
+		"- { request: GET /, expect: { mirror: { ignore: [a..b] } } }":   `"a..b" is not the path of a field; a key is missing`,
 		"- { request: GET /, ask: { two: 20 }, expect: one }":            `"20" is not a status`,
 		"- { request: GET /, ask: { two: { code: 200 } }, expect: one }": `ask has no key "code"`,
 	} {

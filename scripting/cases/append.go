@@ -169,6 +169,13 @@ func (e *Expectation) write(w *writer) {
 	for _, k := range e.texts() {
 		w.optional(k.name, *k.text)
 	}
+	if m := e.Mirror; m.Ignore != nil {
+		w := w.section("mirror")
+		w.optional("cluster", m.Cluster)
+		w.line("ignore", flow(m.Ignore))
+	} else {
+		w.optional("mirror", m.Cluster)
+	}
 	if e.Timeout != nil {
 		w.line("timeout", e.Timeout.String())
 	}

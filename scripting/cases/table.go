@@ -46,9 +46,9 @@ type Expectation struct {
 	Path            *string        // "" means unchanged
 	HashKey         *string        // "" means no key
 	Fault           *string        // as text, such as "delay 2s"; "" means none
-	Mirror          *string        // the cluster that gets a copy; "" means none
 	Timeout         *time.Duration // 0 means the cluster's timeout
 	Limit           *ExpectedLimit
+	Mirror          ExpectedMirror
 	Outcome         string
 }
 
@@ -58,7 +58,6 @@ func (e *Expectation) texts() []textKey[*string] {
 		{"path", &e.Path, "The path that is sent instead; empty: as received."},
 		{"hashKey", &e.HashKey, "The key that picks the backend; empty: none."},
 		{"fault", &e.Fault, "The injected fault, as explain shows it: delay 2s; null: none."},
-		{"mirror", &e.Mirror, "The cluster that gets a copy of the request; null: none."},
 	}
 }
 
@@ -68,6 +67,12 @@ type ExpectedLimit struct {
 	Key  *string // "" means the client's address
 
 	Next *ExpectedLimit // of a list; nil after the last
+}
+
+// An ExpectedMirror describes the copy that the script should ask for. Unset fields are not compared.
+type ExpectedMirror struct {
+	Cluster *string  // "" means no mirror
+	Ignore  []string // exactly these paths, in any order, as fieldpath writes them
 }
 
 // An ExpectedResponse describes the response that the script should generate.

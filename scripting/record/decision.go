@@ -25,7 +25,7 @@ type Decision struct {
 
 // DecisionOf returns the summary of a decision.
 func DecisionOf(d scripting.Decision) Decision {
-	decided := Decision{Outcome: d.Outcome.String(), Cluster: d.Cluster, Rule: d.Rule, Mirror: d.Mirror}
+	decided := Decision{Outcome: d.Outcome.String(), Cluster: d.Cluster, Rule: d.Rule, Mirror: d.MirrorCluster()}
 	if d.Respond != nil {
 		decided.Status = d.Respond.Status
 	}
@@ -89,7 +89,12 @@ func Effects(d scripting.Decision) []Effect {
 	for l := d.Limit; l != nil; l = l.Next {
 		all.addLimit(l)
 	}
-	all.add("mirror", d.Mirror)
+	if d.Mirror != nil {
+		all.add("mirror", d.Mirror.Cluster)
+		for _, path := range d.Mirror.Ignore {
+			all.add("mirror.ignore", path)
+		}
+	}
 	all.add("on", d.Reactions())
 	for _, r := range d.On {
 		prefix := "on." + r.Response.String() + "."

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"net/http"
 	"sync/atomic"
 	"time"
@@ -16,6 +17,8 @@ type Options struct {
 	Rewind func(clusters ...string) (RewindStatus, error)
 	// Verify judges the script by the requests so far. It is called concurrently, and may read files. Optional.
 	Verify func(Reader) Verification
+	// VerifyMirrors is Verify, and also judges the mirrors. It may wait for copies until the context is done. Optional.
+	VerifyMirrors func(context.Context, Reader) Verification
 	// ResetVerify begins the counts of Verify again. It is called concurrently. Optional.
 	ResetVerify func()
 
@@ -78,6 +81,9 @@ func Handler(o Options) http.Handler {
 	}
 	if o.Verify != nil {
 		a.routes = append(a.routes, verifyRoute(o.Verify))
+	}
+	if o.VerifyMirrors != nil {
+		a.routes = append(a.routes, verifyMirrorsRoute(o.VerifyMirrors))
 	}
 	if o.ResetVerify != nil {
 		a.routes = append(a.routes, resetVerifyRoute(o.ResetVerify))

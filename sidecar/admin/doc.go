@@ -14,6 +14,7 @@
 //	GET  /config           a [ConfigText], without possible secrets
 //	GET  /traffic          a [TrafficStatus]
 //	GET  /verify           a [Verification]
+//	GET  /verify/mirror    one that includes the mirrors
 //	POST /verify/reset     begins its counts again
 //	GET  /events           a [SharedState] every second, the same one for all clients
 //	GET  /tap              *  [TapStatus] events with finished requests

@@ -7,8 +7,9 @@ import (
 )
 
 const (
-	verifyPath      = "/verify"
-	resetVerifyPath = "/verify/reset"
+	verifyPath       = "/verify"
+	verifyMirrorPath = "/verify/mirror"
+	resetVerifyPath  = "/verify/reset"
 )
 
 // Verification is the response to GET /verify.
@@ -22,21 +23,41 @@ type Verification struct {
 	Warnings []string `json:"warnings"` // problems that do not affect `ok`
 
 	Since time.Time `json:"since,omitzero"` // when the counts began
+
+	Mirrors []MirrorStatus `json:"mirrors,omitempty"` // with --mirror: the copies since the start or the last reset; `ok` then judges them too
 }
 
 // verifyRoute returns the endpoint for [Options].Verify.
 func verifyRoute(verify func(Reader) Verification) route {
 	return route{method: http.MethodGet, path: verifyPath, handle: func(w http.ResponseWriter, r *http.Request) {
-		v := verify(readerOf(r))
-		v.Reasons, v.Warnings = orEmpty(v.Reasons), orEmpty(v.Warnings)
-		writeJSON(w, http.StatusOK, v)
+		writeVerification(w, verify(readerOf(r)))
 	}}
 }
 
+// verifyMirrorsRoute returns the endpoint for [Options].VerifyMirrors. It has a path of its own, because a
+// sidecar that does not know a parameter would ignore it, and pass.
+func verifyMirrorsRoute(verify func(context.Context, Reader) Verification) route {
+	return route{method: http.MethodGet, path: verifyMirrorPath, lasts: true, handle: func(w http.ResponseWriter, r *http.Request) {
+		writeVerification(w, verify(r.Context(), readerOf(r)))
+	}}
+}
+
+func writeVerification(w http.ResponseWriter, v Verification) {
+	v.Reasons, v.Warnings = orEmpty(v.Reasons), orEmpty(v.Warnings)
+	writeJSON(w, http.StatusOK, v)
+}
+
 // Verify returns whether the script in the sidecar's files has decided requests without a failure.
-func (c Client) Verify(ctx context.Context) (Verification, error) {
+func (c Client) Verify(ctx context.Context) (Verification, error) { return c.verify(ctx, verifyPath) }
+
+// VerifyMirrors is Verify, and also requires that the mirrors have responded like the clusters that served the clients.
+func (c Client) VerifyMirrors(ctx context.Context) (Verification, error) {
+	return c.verify(ctx, verifyMirrorPath)
+}
+
+func (c Client) verify(ctx context.Context, path string) (Verification, error) {
 	var v Verification
-	err := c.do(ctx, call{method: http.MethodGet, path: verifyPath, timeout: writeTimeout}, &v)
+	err := c.do(ctx, call{method: http.MethodGet, path: path, timeout: writeTimeout}, &v)
 	return v, err
 }
 

@@ -74,7 +74,8 @@ func (a *App) newAdminListeners(c *config.Config, now *listeners, to *observers)
 		if d.handler == nil || d.token.Text != token.Text || !reflect.DeepEqual(d.admin, c.Admin) {
 			d.handler = a.withAllProcessors(admin.Handler(admin.Options{
 				Sidecar: a, Rewind: a.Rewind, Token: token.Text, LocalToken: token.Local, Hosts: c.Admin.Hosts, Loopback: isLoopback(c.Admin.Listen), Log: a.log,
-				Edit: c.Admin.Edit, Pprof: c.Admin.Pprof, Sessions: d.sessions, Verify: a.verify, ResetVerify: a.resetVerify,
+				Edit: c.Admin.Edit, Pprof: c.Admin.Pprof, Sessions: d.sessions,
+				Verify: a.verify, VerifyMirrors: a.verifyMirrors, ResetVerify: a.resetVerify,
 			}))
 		}
 		if d.lock == nil || d.token.Text != token.Text {

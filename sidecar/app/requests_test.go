@@ -22,8 +22,12 @@ import (
 type status struct{ addresses []string }
 
 func (s *status) option(o *app.Options) {
-	o.Listen = func(_, address string) (net.Listener, error) {
-		ln, err := net.Listen("tcp", address)
+	listen := o.Listen // it is set for a network in memory
+	if listen == nil {
+		listen = func(_, address string) (net.Listener, error) { return net.Listen("tcp", address) }
+	}
+	o.Listen = func(name, address string) (net.Listener, error) {
+		ln, err := listen(name, address)
 		if err == nil {
 			s.addresses = append(s.addresses, ln.Addr().String())
 		}

@@ -6,18 +6,21 @@ import (
 	"testing"
 	"time"
 
+	"outrider/sidecar/cluster"
 	"outrider/sidecar/proxy"
 )
+
+func mirrorTo(c *cluster.Cluster, report func(*proxy.Copied)) *proxy.Mirror {
+	return &proxy.Mirror{Target: &proxy.MirrorTarget{Cluster: c, Begin: func() func(*proxy.Copied) { return report }}}
+}
 
 // mirrorOnce sends a request under a decision that also has a mirror. It returns the result of
 // the copy, and the requests that the mirror has received.
 func mirrorOnce(t *testing.T, d proxy.Decision, request string) (proxy.CopyResult, []*received) {
 	sc, mirror := newSidecar(t, to(newUpstream(t, answers(ok)))), newUpstream(t, answers(ok))
 	done := make(chan proxy.CopyResult, 2)
-	d.Cluster, d.Mirror = sc.cluster, &proxy.Mirror{
-		Cluster: newCluster("mirror", *sc.cluster.Policy(), mirror.addr),
-		OnDone:  func(c proxy.Copied) { done <- c.Result },
-	}
+	d.Cluster = sc.cluster
+	d.Mirror = mirrorTo(newCluster("mirror", *sc.cluster.Policy(), mirror.addr), func(c *proxy.Copied) { done <- c.Result })
 	sc.reroute(decided{d})
 	expectOK(t, sc.ask(t, request))
 	until(t, "the end of the copy", func() bool { return len(done) > 0 })

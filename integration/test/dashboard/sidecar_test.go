@@ -75,6 +75,8 @@ func (b *backend) begin() {
 		switch {
 		case strings.HasSuffix(r.URL.Path, "/bad"), b.broken.Load():
 			w.WriteHeader(http.StatusInternalServerError)
+		case strings.HasSuffix(r.URL.Path, "/json"):
+			fmt.Fprintf(w, `{"<b>port</b>": %q}`, b.address)
 		case strings.HasSuffix(r.URL.Path, "/hang"):
 			<-r.Context().Done()
 		case strings.HasSuffix(r.URL.Path, "/slow"):

@@ -118,3 +118,14 @@ export default defineRoute((req, ctx) => {
 		t.Error(faults)
 	}
 }
+
+func TestTypesDescribeAMirrorWithIgnoredFields(t *testing.T) {
+	folder := workplace(t, map[string]string{"route.ts": `
+const next = { cluster: 'next', ignore: ['items[].id'] };
+export default defineRoute((req) => ({ cluster: 'one', mirror: req.method === 'GET' ? next : null }));
+// @ts-expect-error
+defineRoute(() => ({ cluster: 'one', mirror: { cluster: 'next', ignore: 'id' } }));`})
+	if faults := check(t, "outrider.d.ts", filepath.Join(folder, "route.ts")); faults != "" {
+		t.Error(faults)
+	}
+}

@@ -94,6 +94,9 @@ func Suspect(name string) bool {
 	return containsAny(lower, suspectParts)
 }
 
+// MayHold reports whether a message must leave out the value of a field, parameter or header with this name.
+func MayHold(name string) bool { return Suspect(name) || (Names{}).Parameter(name) }
+
 // Fold returns a name without case and punctuation: Api-Key, api_key and apiKey are alike.
 func Fold(name string) string { return string(appendFolded(nil, name)) }
 

@@ -76,6 +76,9 @@ func ReplaceTokens(text string, replace func(token string) string) string {
 	})
 }
 
+// HideTokens puts an ellipsis in place of what ReplaceTokens finds.
+func HideTokens(text string) string { return ReplaceTokens(text, func(string) string { return "…" }) }
+
 // containsPrefix reports whether a word of the text begins like a token.
 func containsPrefix(text string) bool {
 	for i := range len(text) {

@@ -2,7 +2,7 @@
 // Both are hidden unless they are used.
 
 import { el, keyed, mark, say } from './dom.js';
-import { count, plural, share } from './format.js';
+import { clock, count, plural, share } from './format.js';
 
 const headOf = (titles) => el('thead', null, el('tr', null, ...titles.map((one) => el('th', { scope: 'col' }, one))));
 
@@ -54,17 +54,52 @@ export function mirrorList() {
 
 const statusesOf = (difference) => [difference.grpc ?? difference.status, difference.mirrored_grpc ?? (difference.mirrored || 'none')];
 
+// sumOf lists the counts that are not 0, each with its words.
+const sumOf = (parts) => parts.filter(([n]) => n > 0).map(([n, what]) => `${count(n)} ${what}`).join(', ');
+
 function mirror({ cluster }) {
   const told = el('p');
   const rows = el('tbody');
   const table = el('div', { class: 'scroll' }, el('table', { class: 'moves' }, headOf(['status', 'mirrored', 'requests', 'examples']), rows));
+  const bodies = bodyDifferences();
   return {
-    node: el('div', null, el('h3', null, cluster), told, table),
+    node: el('div', null, el('h3', null, cluster), told, table, bodies.node),
     update(now) {
-      const parts = [[now.same, 'the same status'], [now.different, 'another status'], [now.failed, 'no response'], [now.dropped, 'not sent because the mirror is slow or memory is low'], [now.skipped, 'not sent because the body was too large or no other backend was available']];
-      say(told, `Since the start: ${parts.filter(([n]) => n > 0).map(([n, what]) => `${count(n)} with ${what}`.replace('with not', 'not')).join(', ')}.`);
+      say(told, `Since the start: ${sumOf([[now.same, 'with the same status'], [now.different, 'with another status'], [now.failed, 'with no response'], [now.dropped, 'not sent because the mirror is slow or memory is low'], [now.skipped, 'not sent because the body was too large or no other backend was available']])}.`);
       table.hidden = now.differences.length === 0;
       keyed(rows, now.differences, (one) => statusesOf(one).join(' '), (one) => row(statusesOf(one)));
+      bodies.update(now.bodies);
+    },
+  };
+}
+
+// bodyDifferences shows in which fields the responses with the same status differ.
+function bodyDifferences() {
+  const told = el('p');
+  const list = el('ul', { class: 'fields' });
+  const node = el('div', null, told, list);
+  return {
+    node,
+    update(now) {
+      const sum = sumOf([[now.same, 'the same'], [now.different, 'different'], [now.not_compared, 'not compared'], [now.status_only, 'compared only by status']]);
+      node.hidden = !sum;
+      mark(told, 'class', now.different ? 'bad' : null);
+      say(told, `Bodies since ${clock(now.since)}: ${sum}.${now.more ? ' There are more differences than these.' : ''}`);
+      keyed(list, now.differences.map((one, place) => ({ ...one, place })), (one) => one.place, bodyDifference);
+    },
+  };
+}
+
+function bodyDifference() {
+  const field = el('b', { class: 'mono' });
+  const text = el('span');
+  const examples = el('div', { class: 'mono' });
+  return {
+    node: el('li', null, field, text, examples),
+    update(now) {
+      say(field, now.field || 'the body');
+      say(text, `: ${now.text}; ${count(now.requests)} of ${count(now.of)}${now.rule ? ` with rule ${now.rule}` : ''}`);
+      say(examples, [now.example, ...now.samples].filter(Boolean).join('\n'));
     },
   };
 }
