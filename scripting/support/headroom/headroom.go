@@ -9,10 +9,11 @@ import (
 	"fmt"
 	"math"
 	"runtime"
-	"runtime/metrics"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"outrider/scripting/support/footprint"
 )
 
 // usableShare is the part of the limit that Go's memory may fill; the rest is for garbage and the program's code.
@@ -45,13 +46,8 @@ func Total() int64 {
 
 // free returns the bytes that the process may still allocate. Garbage counts as used.
 func (l *Limit) free() int64 {
-	samples := []metrics.Sample{
-		{Name: "/memory/classes/total:bytes"},
-		{Name: "/memory/classes/heap/released:bytes"},
-		{Name: "/memory/classes/heap/free:bytes"},
-	}
-	metrics.Read(samples)
-	used := int64(samples[0].Value.Uint64() - samples[1].Value.Uint64() - samples[2].Value.Uint64())
+	now := footprint.Read()
+	used := now.Held - now.Free
 	if l.Outside != nil {
 		used += l.Outside()
 	}

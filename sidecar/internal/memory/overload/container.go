@@ -5,6 +5,7 @@ import (
 	"runtime/debug"
 	"sync"
 
+	"outrider/scripting/support/footprint"
 	"outrider/sidecar/internal/memory/cgroup"
 	"outrider/sidecar/internal/memory/heap"
 )
@@ -13,7 +14,7 @@ import (
 type Memory interface {
 	// Limit returns the bytes above which the kernel kills the sidecar.
 	Limit() int64
-	// Usage reads the usage, while the sidecar has so many sockets open.
+	// Usage reads the usage, while the sidecar has so many sockets open. Others may call it too, at any time.
 	Usage(sockets int) Usage
 	// LimitHeap makes the garbage collector keep the heap below this many bytes.
 	LimitHeap(bytes int64)
@@ -53,10 +54,10 @@ func (c *Container) Limit() int64 { return c.group.Limit() }
 // Usage implements Memory.
 func (c *Container) Usage(sockets int) Usage {
 	all := c.group.Usage(sockets)
-	held, garbage := heap.Usage()
+	now := footprint.Read()
 	// With many processors, the kernel updates its statistics late. Most of this estimate is certainly in use.
-	own := (held+int64(sockets)*SocketCost)/4*3 + all.Buffers
-	return Usage{Container: max(all.Needed, own), Buffers: all.Buffers, Heap: held, Garbage: garbage, FreeBuffers: !c.group.ChargesBuffers()}
+	own := (now.Held+int64(sockets)*SocketCost)/4*3 + all.Buffers
+	return Usage{Container: max(all.Needed, own), Buffers: all.Buffers, Heap: now.Held, Garbage: now.Free + now.Young, FreeBuffers: !c.group.ChargesBuffers()}
 }
 
 // LimitHeap implements Memory.

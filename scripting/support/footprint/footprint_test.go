@@ -1,4 +1,4 @@
-package heap
+package footprint
 
 import (
 	"runtime"
@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-func TestUsageTellsGarbageFromLiveObjects(t *testing.T) {
+func TestReadingTellsGarbageFromLiveObjects(t *testing.T) {
 	const size = 64 << 20 // far more than other tests leave behind
-	needed := func() int64 { held, garbage := Usage(); return held - garbage }
+	needed := func() int64 { r := Read(); return r.Held - r.Free - r.Young }
 	kept := make([]byte, size)
 	runtime.GC()
 	with := needed()
@@ -18,5 +18,15 @@ func TestUsageTellsGarbageFromLiveObjects(t *testing.T) {
 	runtime.KeepAlive(make([]byte, size))
 	if without := needed(); with < size || without > with-size/2 {
 		t.Errorf("%d MiB with a live object, %d MiB with as much garbage", with>>20, without>>20)
+	}
+}
+
+func TestReadingReflectsAllocations(t *testing.T) {
+	before := Read()
+	kept := make([]byte, 64<<20)
+	after := Read()
+	runtime.KeepAlive(kept)
+	if size := int64(len(kept)); after.Allocated-before.Allocated < size || after.Held < size {
+		t.Errorf("64 MiB more made %+v out of %+v", after, before)
 	}
 }
