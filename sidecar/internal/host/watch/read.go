@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -24,19 +25,24 @@ func (tooLarge) Is(target error) bool { return target == ErrTooLarge }
 
 // ReadFile is os.ReadFile for files up to a limit. It never reads more than one byte beyond it.
 func ReadFile(path string, limit int64) ([]byte, error) {
-	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && info.Size() > limit {
-		return nil, tooLarge(fmt.Sprintf("%s is %d bytes; the limit is %d", path, info.Size(), limit))
+	var size int64
+	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
+		size = info.Size()
+	}
+	if size > limit {
+		return nil, tooLarge(fmt.Sprintf("%s is %d bytes; the limit is %d", path, size, limit))
 	}
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = file.Close() }()
-	content, err := io.ReadAll(io.LimitReader(file, limit+1))
-	if err == nil && int64(len(content)) > limit { // a device, or it has just grown
+	content := bytes.NewBuffer(make([]byte, 0, size+bytes.MinRead)) // io.ReadAll would allocate over twice the size
+	_, err = content.ReadFrom(io.LimitReader(file, limit+1))
+	if err == nil && int64(content.Len()) > limit { // a device, or it has just grown
 		return nil, tooLarge(fmt.Sprintf("%s exceeds the limit of %d bytes", path, limit))
 	}
-	return content, err
+	return content.Bytes(), err
 }
 
 // cause returns the part of an error that does not depend on the operation.
