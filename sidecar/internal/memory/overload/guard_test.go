@@ -251,3 +251,16 @@ func TestABurstOfRequestsClosesNoIdleConnection(t *testing.T) {
 		}
 	})
 }
+
+func TestASmallCrowdFitsBesideALargeHeap(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		m, g := newModel(64 * mib)
+		m.live = 50 * mib
+		if n := m.addTunnels(g); n < 350 || m.used() > 58*mib {
+			t.Errorf("%d tunnels take the container to %d MiB", n, m.used()/mib)
+		}
+		if !g.Admit(Connection, 0) || m.growth < 0 {
+			t.Errorf("a page is refused, or has to wait: requests may take %d bytes", m.growth)
+		}
+	})
+}

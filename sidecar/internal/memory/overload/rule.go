@@ -12,8 +12,8 @@ const (
 	inputCost = 128 << 10
 )
 
-// A Priority is the margin, in half steps, that must stay free when something is admitted. So as the memory fills,
-// the highest margin is reached first.
+// A Priority is the margin that must stay free when something is admitted, in eighths of the reserve. So as the memory
+// fills, the highest margin is reached first. The reserve is 10 MiB of 64, and 22 MiB of 256.
 type Priority int64
 
 // The priorities.
@@ -40,21 +40,34 @@ type reading struct {
 // own returns the sidecar's part of the usage. The buffers of an app in the same container cannot be told from its own.
 func (r reading) own() int64 { return r.Heap + int64(r.sockets)*SocketCost + r.Buffers }
 
+// traffic returns the part of own that sockets and requests take.
+func (r reading) traffic() int64 { return int64(r.sockets)*SocketCost + r.Buffers + r.requests }
+
 // isCrowd reports whether sockets are a part of the usage that is worth limiting.
-func (r reading) isCrowd() bool { return r.sockets >= fewSockets || r.Buffers >= 2*r.step() }
+func (r reading) isCrowd() bool { return r.sockets >= fewSockets || r.buffersMuch() }
+
+func (r reading) buffersMuch() bool { return r.Buffers >= r.reserve()/2 }
 
 func (r reading) hasFewOrdinaryClients() bool { return r.clients-r.longLived < fewSockets }
 
-// step is the unit of the margins. Its fixed part keeps the program's code in the cache of a small container.
-func (r reading) step() int64 { return 3<<19 + r.limit/64 }
+// reserve returns the bytes that a crowd must leave free. Its fixed part keeps the program's code in the cache of a
+// small container.
+func (r reading) reserve() int64 { return 6<<20 + r.limit/16 }
 
-func (r reading) margin(p Priority) int64 { return int64(p) * r.step() / 2 }
+// step is the amount of memory that is worth a collection or a reset.
+func (r reading) step() int64 { return r.reserve() / 4 }
+
+// margin returns the bytes that must stay free for a priority. Half of the reserve is for the bursts of the traffic,
+// which grow with it. So a few clients get further beside a large heap, which cannot burst.
+func (r reading) margin(p Priority) int64 {
+	return min(r.reserve()/2+r.traffic()/2, r.reserve()) * int64(p) / int64(LongLived)
+}
 
 // free returns the bytes up to the limit, if the container had so many more in use. An app cannot take the
 // sidecar's share away, or one that keeps its container full would stop all traffic.
 func (r reading) free(more int64) int64 {
 	share := min(heap.ShareBesideApp(r.limit), r.limit/2)
-	return max(r.limit-r.Container-more, share+r.margin(LongLived)-r.own())
+	return max(r.limit-r.Container-more, share+r.reserve()-r.own())
 }
 
 // reusable returns the garbage that counts as free. That is not all of it, because the kernel needs its part at once.
@@ -86,7 +99,7 @@ func (r reading) incoming() int64 {
 // roomForClients is room for new clients. It allows for a message for each client, which may use a part of the margin.
 // They may all leave while the sidecar has no CPU, and the kernel accepts their FINs even beyond the limit.
 func (r reading) roomForClients(p Priority) int64 {
-	if p != LongLived && r.hasFewOrdinaryClients() && r.Buffers < 2*r.step() {
+	if p != LongLived && r.hasFewOrdinaryClients() && !r.buffersMuch() {
 		return r.room(survival) // pages are served, however far long-lived connections have got
 	}
 	messages := r.messages(r.clients) - r.margin(survival)
@@ -100,7 +113,7 @@ func (r reading) lastsWithoutRequests(room int64) bool { return room+r.requests+
 // spare returns the bytes that garbage and cached files may take. They must leave room for a message in each socket,
 // and for data that grows between readings.
 func (r reading) spare() int64 {
-	return r.free(0) - r.margin(LongLived) - r.messages(r.sockets) - min(r.Buffers, 8<<20)
+	return r.free(0) - r.reserve() - r.messages(r.sockets) - min(r.Buffers, 8<<20)
 }
 
 // heapLimit returns the size at which garbage is collected. It stays above what the heap needs, or the collector
