@@ -16,7 +16,7 @@ const (
 	indexSize     = 1 << 10 // the least that an entry needs beside its text
 	loadSize      = 136     // what it needs in addition while its file is loaded
 	vaultOverhead = 3       // the vault takes about so many times the size of its values
-	entryCopies   = 5       // an entry takes about so many times its size while it is indexed
+	entryCopies   = 5       // an entry takes about so many times its size while it is indexed or played
 	bodyCopies    = 8       // a body takes about so many times its size while it is recorded
 )
 
@@ -68,17 +68,19 @@ func (m *Memory) room(file string, share int64) int64 {
 }
 
 // exceeded returns the error for what does not fit. what ends with its verb.
-func (m *Memory) exceeded(what string) error {
-	return fmt.Errorf("%s too large for a memory limit of %d MiB; raise the container's limit, or remove recordings that no test needs", what, m.Total>>20)
+func exceeded(what string, total int64) error {
+	return fmt.Errorf("%s too large for a memory limit of %d MiB; raise the container's limit, or remove recordings that no test needs", what, total>>20)
 }
 
 // checkFile returns an error if entries of this weight would get the sidecar killed.
 func (m *Memory) checkFile(file string, size int64) error {
 	if size > m.room(file, 100)-programSize {
-		return m.exceeded("the cassette " + file + " is")
+		return fileTooLarge(file, m.Total)
 	}
 	return nil
 }
+
+func fileTooLarge(file string, total int64) error { return exceeded("the cassette "+file+" is", total) }
 
 // checkBody returns an error if a response body of this size cannot be recorded.
 func (c *Cassette) checkBody(size int) error {
@@ -87,7 +89,7 @@ func (c *Cassette) checkBody(size int) error {
 	case size > MaxBody:
 		return c.notRecorded(fmt.Errorf("its response is larger than %d bytes", MaxBody))
 	case int64(size)*bodyCopies > m.room("", share):
-		return c.notRecorded(m.exceeded("its response and the cassettes are"))
+		return c.notRecorded(exceeded("its response and the cassettes are", m.Total))
 	}
 	return nil
 }
@@ -105,5 +107,5 @@ func (c *Cassette) checkRoom(e *entry, l *lookup) error {
 			return nil // it takes the place of that one
 		}
 	}
-	return c.options.Memory.exceeded("the cassettes are")
+	return exceeded("the cassettes are", c.options.Memory.Total)
 }

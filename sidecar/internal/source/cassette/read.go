@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 
+	"outrider/scripting/support/headroom"
 	"outrider/scripting/support/textfile"
 )
 
@@ -55,7 +56,9 @@ func (r *rules) parse(file string, from io.ReadSeeker, before []*entry) (documen
 	own := p.creator == nil
 	for i, e := range p.entries {
 		if e.key == "" || e.problem != nil || e.own != own {
-			p.entries[i] = r.newEntry(e.text, own)
+			if !headroom.Pace(entryCopies*weightOf(e.text), func() { p.entries[i] = r.newEntry(e.text, own) }) {
+				return document{}, fileTooLarge(file, headroom.Total())
+			}
 			p.stale = p.stale || len(p.entries[i].text) < len(e.text)
 		}
 	}
