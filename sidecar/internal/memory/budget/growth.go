@@ -42,7 +42,8 @@ func (b *Budget) containerRoom() int64 {
 // mayGrow reports whether the container has room for another running request.
 func (u usage) mayGrow() bool { return u.maxActive == 0 || u.active < u.maxActive }
 
-// outnumbersContainerRoom reports whether so many times more requests run than the container has room to add.
-func (u usage) outnumbersContainerRoom(times int64) bool {
-	return u.maxActive != 0 && u.active-u.resting >= times*(u.maxActive-u.active)
+// containerIsFilledTo reports whether requests have so many percent of the places that the container has for them.
+// Resting ones count on neither side, since they do not grow.
+func (u usage) containerIsFilledTo(percent int64) bool {
+	return u.maxActive != 0 && 100*(u.active-u.resting) >= percent*(u.maxActive-u.resting)
 }

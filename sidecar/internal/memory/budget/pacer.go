@@ -156,10 +156,10 @@ func (p *Pacer) hasRoom(now, waited int64) bool {
 	b := p.budget
 	u := b.usage()
 	// In a filling container, a request had better wait here: it takes less memory than after routing, and has no timeout.
-	if p.running < p.window && !u.outnumbersContainerRoom(3) || p.main.hasRoom(1, now, b.maxWait.Load()) {
+	if p.running < p.window && !u.containerIsFilledTo(75) || p.main.hasRoom(1, now, b.maxWait.Load()) {
 		return true
 	}
-	if u.outnumbersContainerRoom(1) {
+	if u.containerIsFilledTo(50) {
 		return false
 	}
 	demand := u.demand(p.running, b.pacers.readAhead.expected(now))
