@@ -55,7 +55,7 @@ func (l *Loop) sweep(now int64) int64 {
 	if l.budget.Waiting() > 0 {
 		l.guard.ReadSoon() // nothing announces that the container has room again
 	}
-	open := l.Open()
+	open := l.listed()
 	for end := open; end > 0; {
 		l.mu.Lock()
 		end = min(end, len(l.conns))

@@ -16,3 +16,9 @@ func (c *Conn) PlanKeepAlive() { c.planKeepAlive() }
 
 // WithSocket calls f with the connection's descriptor, on Linux.
 func (c *Conn) WithSocket(f func(fd int)) { c.askKernel(f) }
+
+// Listed is Open with the virtual connections that have had to wait.
+func (l *Loop) Listed() int { return l.listed() }
+
+// Enlist does what the first wait of a virtual connection does.
+func (c *Conn) Enlist() { c.loop.enlist(c) }
