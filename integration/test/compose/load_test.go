@@ -38,15 +38,18 @@ const explain = "X-Outrider-Explain"
 
 const requestTimeout = 40 * time.Second // longer than whatever a sidecar waits for
 
-// ask sends one request over a new connection.
-func ask(url string) answer {
-	return send(&http.Client{Timeout: requestTimeout, Transport: &http.Transport{DisableKeepAlives: true}}, url, "")
+// ask sends one GET over a new connection.
+func ask(url string) answer { return sendOnce(http.MethodGet, url) }
+
+// sendOnce sends one request over a new connection, so the client does not repeat it.
+func sendOnce(method, url string) answer {
+	return send(&http.Client{Timeout: requestTimeout, Transport: &http.Transport{DisableKeepAlives: true}}, method, url, "")
 }
 
 // send sends one request. With the operators' token, the sidecar explains its response.
-func send(client *http.Client, url, token string) answer {
+func send(client *http.Client, method, url, token string) answer {
 	a := answer{sent: time.Now(), url: url}
-	request, err := http.NewRequest(http.MethodGet, url, http.NoBody)
+	request, err := http.NewRequest(method, url, http.NoBody)
 	if err != nil {
 		a.err = err
 		return a
@@ -130,8 +133,9 @@ func (l *load) repeat(perSecond int, do func(i int)) {
 	})
 }
 
-func (l *load) send(url string) {
-	a := send(l.client, url, l.token)
+func (l *load) send(url string) { l.add(send(l.client, http.MethodGet, url, l.token)) }
+
+func (l *load) add(a answer) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.answers = append(l.answers, a)

@@ -53,6 +53,12 @@ func imageOf(t *testing.T, program, variable string, plugins ...string) string {
 	return hostImage{program: program, variable: variable, plugins: plugins}.name(t)
 }
 
+// nodeImage includes the modules that Debian keeps outside the program.
+func nodeImage() hostImage {
+	return hostImage{program: "node", variable: "NODE_IMAGE",
+		data: []string{"/usr/share/nodejs/acorn*", "/usr/share/nodejs/cjs-module-lexer", "/usr/share/nodejs/minimatch", "/usr/share/nodejs/undici"}}
+}
+
 // hostImage stands in for a public image, on machines that reach no registry.
 type hostImage struct {
 	program, variable string
