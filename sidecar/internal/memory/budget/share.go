@@ -12,7 +12,7 @@ type Shares struct {
 
 	Subrequests SubrequestShare // Subrequests count with the requests that wait for them.
 
-	Responses       QueuedShare // Responses holds the large responses to subrequests, with a queue for each cluster.
+	Responses       QueuedShare // Responses holds the large responses to subrequests and from cassettes, with a queue for each source.
 	ParsedResponses QueuedShare // ParsedResponses is held only while a script runs, so one queue is enough.
 }
 

@@ -148,9 +148,12 @@ type Request struct {
 	Target string // path and query
 	Header []Field
 	Body   []byte
+
+	// AwaitMemory is called before Find reads a response of about so many bytes, and may fail it. It may be nil.
+	AwaitMemory func(bytes int64) error
 }
 
-// Response is a recorded response. It must not be changed.
+// Response is a recorded response. It is made for one request.
 type Response struct {
 	Status  int
 	Reason  string
