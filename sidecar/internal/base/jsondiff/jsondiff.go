@@ -41,7 +41,7 @@ type walk struct {
 	ignore  []fieldpath.Path
 	yield   func(Difference) bool
 	path    fieldpath.Path
-	readers [maxDepth]*[2]reader // Each level reuses its own.
+	members [maxDepth]struct{ left, right []member } // Each level reuses its own.
 }
 
 func (w *walk) values(left, right jsontext.Value) bool {
@@ -51,7 +51,7 @@ func (w *walk) values(left, right jsontext.Value) bool {
 	case kind != right.Kind(), len(w.path) == maxDepth:
 	case kind == jsontext.KindBeginObject:
 		return w.objects(left, right)
-	case kind == jsontext.KindBeginArray && w.haveSameLength(left, right):
+	case kind == jsontext.KindBeginArray && Length(left) == Length(right):
 		return w.lists(left, right)
 	case kind == jsontext.KindString && bytes.Equal(unquote(left), unquote(right)):
 		return true
@@ -66,8 +66,9 @@ func (w *walk) isIgnored() bool {
 }
 
 func (w *walk) objects(left, right jsontext.Value) bool {
-	l, r := w.open(left, right)
-	for lefts, rights := l.sortedMembers(), r.sortedMembers(); len(lefts) > 0 || len(rights) > 0; {
+	level := &w.members[len(w.path)]
+	level.left, level.right = sortedMembers(level.left, left), sortedMembers(level.right, right)
+	for lefts, rights := level.left, level.right; len(lefts) > 0 || len(rights) > 0; {
 		var key []byte
 		var one, other jsontext.Value
 		order := compareFirst(lefts, rights)
@@ -92,15 +93,10 @@ func compareFirst(lefts, rights []member) int {
 	return bytes.Compare(lefts[0].key, rights[0].key)
 }
 
-func (w *walk) haveSameLength(left, right jsontext.Value) bool {
-	l, r := w.open(left, right)
-	return l.count() == r.count()
-}
-
 func (w *walk) lists(left, right jsontext.Value) bool {
-	l, r := w.open(left, right)
-	for i := 0; l.more(); i++ {
-		if !w.descend(fieldpath.Step{Kind: fieldpath.Item, Index: i}, l.next(), r.next()) {
+	l, r := inside(left), inside(right)
+	for i, item := 0, l.next(); item != nil; i, item = i+1, l.next() {
+		if !w.descend(fieldpath.Step{Kind: fieldpath.Item, Index: i}, item, r.next()) {
 			return false
 		}
 	}
@@ -114,17 +110,13 @@ func (w *walk) descend(step fieldpath.Step, left, right jsontext.Value) bool {
 	return more
 }
 
-// open returns the readers of this level, inside two objects or lists.
-func (w *walk) open(left, right jsontext.Value) (l, r *reader) {
-	level := &w.readers[len(w.path)]
-	if *level == nil {
-		*level = new([2]reader)
-	}
-	return (*level)[0].open(left), (*level)[1].open(right)
-}
-
 // Length returns the number of items in a valid list.
-func Length(list jsontext.Value) int { return new(reader).open(list).count() }
+func Length(list jsontext.Value) (items int) {
+	for r := inside(list); r.next() != nil; {
+		items++
+	}
+	return items
+}
 
 // PlainNumber returns 100 for the JSON numbers 1e2 and 100.0, and keeps all digits. A huge number stays as it is written.
 func PlainNumber(n string) string {

@@ -90,7 +90,7 @@ func expectSameVerdictAsATree(t interface{ Fatalf(string, ...any) }, left, right
 
 // texts generates JSON from so few parts that different texts often have the same value.
 func texts(depth int) *rapid.Generator[string] {
-	scalar := rapid.SampledFrom([]string{"1", "1.0", " 1", "2", `"a"`, `"\u0061"`, "null"})
+	scalar := rapid.SampledFrom([]string{"1", "1.0", " 1", "2", `"a"`, `"\u0061"`, `"\"], \\"`, "null"})
 	if depth == 0 {
 		return scalar
 	}

@@ -6,12 +6,49 @@ import (
 	"slices"
 )
 
-// A reader splits an object or a list into parts of its text. The text is valid, so nothing can fail.
-type reader struct {
-	text    []byte
-	input   bytes.Buffer // A decoder reads this type in place.
-	decoder jsontext.Decoder
-	members []member
+// A reader has what is left of a valid object or list. Each level of a value is read once for each level above it,
+// so a reader only looks for the ends of the parts, whereas a decoder would check them again.
+type reader []byte
+
+// inside returns a reader for the text between the brackets of a value.
+func inside(value jsontext.Value) reader { return reader(value[1 : len(value)-1]) }
+
+// next returns the next item, key or value; nil after the last.
+func (r *reader) next() jsontext.Value {
+	text := *r
+	for len(text) > 0 && isSeparator(text[0]) {
+		text = text[1:]
+	}
+	if len(text) == 0 {
+		return nil
+	}
+	end := endOfValue(text)
+	*r = text[end:]
+	return jsontext.Value(text[:end])
+}
+
+func isSeparator(c byte) bool { return c <= ' ' || c == ',' || c == ':' }
+
+// endOfValue returns the length of the first value in a text.
+func endOfValue(text []byte) int {
+	depth := 0
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '"':
+			for i++; text[i] != '"'; i++ {
+				if text[i] == '\\' {
+					i++
+				}
+			}
+		case c == '{' || c == '[':
+			depth++
+		case c == '}' || c == ']':
+			depth--
+		case depth == 0 && isSeparator(c):
+			return i
+		}
+	}
+	return len(text)
 }
 
 type member struct {
@@ -19,40 +56,12 @@ type member struct {
 	value jsontext.Value
 }
 
-// open moves past the opening bracket of a value, and returns r.
-func (r *reader) open(value jsontext.Value) *reader {
-	r.text, r.input = value, *bytes.NewBuffer(value)
-	r.decoder.Reset(&r.input, jsontext.AllowDuplicateNames(true))
-	_, _ = r.decoder.ReadToken()
-	return r
-}
-
-func (r *reader) more() bool {
-	kind := r.decoder.PeekKind()
-	return kind != jsontext.KindEndObject && kind != jsontext.KindEndArray && kind != jsontext.KindInvalid
-}
-
-// next returns the next item, key or value.
-func (r *reader) next() jsontext.Value {
-	value, _ := r.decoder.ReadValue()
-	end := int(r.decoder.InputOffset())
-	return r.text[end-len(value) : end] // the decoder's own result is valid only until its next call
-}
-
-func (r *reader) count() (items int) {
-	for ; r.more(); items++ {
-		r.next()
+// sortedMembers returns the last member for each key of an object. It reuses space.
+func sortedMembers(space []member, object jsontext.Value) []member {
+	all, r := space[:0], inside(object)
+	for key := r.next(); key != nil; key = r.next() {
+		all = append(all, member{unquote(key), r.next()})
 	}
-	return items
-}
-
-// sortedMembers returns the last member for each key. They are valid until the next call.
-func (r *reader) sortedMembers() []member {
-	all := r.members[:0]
-	for r.more() {
-		all = append(all, member{key: unquote(r.next()), value: r.next()})
-	}
-	r.members = all
 	slices.Reverse(all)
 	slices.SortStableFunc(all, func(a, b member) int { return bytes.Compare(a.key, b.key) })
 	return slices.CompactFunc(all, func(a, b member) bool { return bytes.Equal(a.key, b.key) })
@@ -62,6 +71,6 @@ func unquote(text jsontext.Value) []byte {
 	if bytes.IndexByte(text, '\\') < 0 {
 		return text[1 : len(text)-1]
 	}
-	plain, _ := jsontext.AppendUnquote(nil, text)
+	plain, _ := jsontext.AppendUnquote(nil, text) // it is valid
 	return plain
 }
