@@ -18,6 +18,9 @@ func (s *SpareShare) Size() int64 {
 	return cmp.Or(s.budget.Limit(), withoutLimit) / spareDivisor
 }
 
+// Room returns the bytes that a brief computation may allocate without a reservation.
+func (s *SpareShare) Room() int64 { return max(s.budget.room(), 0) }
+
 // Reserve takes bytes until Release. It reports false if they do not fit. Beyond its first part, the share
 // takes only what leaves memory plentiful.
 func (s *SpareShare) Reserve(bytes int64) bool {

@@ -1,5 +1,7 @@
 package budget
 
+import "math"
+
 const (
 	// requestCost estimates the memory, in bytes, that one running handler takes besides lent
 	// buffers: its stack, the handler's own data and the upstream connection.
@@ -148,9 +150,14 @@ func (b *Budget) isShortWith(bytes int64) bool {
 }
 
 // Fits reports whether this many more bytes stay within the limit.
-func (b *Budget) Fits(bytes int64) bool {
+func (b *Budget) Fits(bytes int64) bool { return bytes <= b.room() }
+
+func (b *Budget) room() int64 {
 	limit := b.limit.Load()
-	return limit == 0 || bytes <= min(limit-b.used(), b.containerRoom())
+	if limit == 0 {
+		return math.MaxInt64
+	}
+	return min(limit-b.used(), b.containerRoom())
 }
 
 // IsInBurst reports whether requests have used up the limit and its reserve, although a window of this size for

@@ -15,7 +15,7 @@ import (
 // The reasons why bodies cannot be compared.
 var (
 	ErrTooLarge   = errors.New("a body is larger than script.body")
-	ErrNoMemory   = errors.New("memory was short (limits.buffers)")
+	ErrNoMemory   = errors.New("memory was short; send fewer requests at a time, or add memory")
 	ErrIncomplete = errors.New("a response broke off, or its client left")
 	ErrUnreadable = errors.New("a body has an unknown or damaged Content-Encoding")
 )
@@ -106,7 +106,7 @@ func (b *Body) Release() {
 
 // decode removes the content coding.
 func (b *Body) decode() error {
-	limit := min(b.limit, b.memory.Size())
+	limit := min(b.limit, b.memory.Size(), b.memory.Room()/coding.Overhead)
 	switch plain, err := coding.Decode(b.head.Encoding, b.data, limit); {
 	case errors.Is(err, coding.ErrTooLarge) && limit < b.limit:
 		b.fail(ErrNoMemory)

@@ -69,7 +69,10 @@ func Compare(left, right *Body, ignore []string) ([]Difference, error) {
 	if Settled(left, right) {
 		return nil, unusable(left, right)
 	}
-	if err := cmp.Or(left.decode(), right.decode()); err != nil || bytes.Equal(left.data, right.data) {
+	if err := left.decode(); err != nil {
+		return nil, err
+	}
+	if err := right.decode(); err != nil || bytes.Equal(left.data, right.data) {
 		return nil, err
 	}
 	one, other := left.json(), right.json()

@@ -8,7 +8,7 @@ import (
 	"compress/zlib"
 	"errors"
 	"io"
-	"math"
+	"math/bits"
 	"slices"
 	"strings"
 
@@ -31,21 +31,28 @@ func Of(contentEncoding string) string {
 	}), ", ")
 }
 
-// Decode returns a body without the coding that [Of] has returned. It produces at most limit bytes.
+// Decode returns a body without the coding that [Of] has returned. It produces at most limit bytes, and allocates
+// at most about [Overhead] times as many, whatever the body declares.
 func Decode(coding string, body []byte, limit int64) ([]byte, error) {
-	if coding == "" || len(body) == 0 { // the response to HEAD is empty
+	switch {
+	case coding == "", len(body) == 0: // the response to HEAD is empty
 		return body, nil
+	case coding == "zstd":
+		return decodeZstd(body, limit)
 	}
-	var plain []byte
 	from, err := newReader(coding, body, limit)
-	if err == nil {
-		plain, err = io.ReadAll(io.LimitReader(from, limit+1))
+	if err != nil {
+		return nil, err
 	}
-	if int64(len(plain)) > limit || errors.Is(err, zstd.ErrDecoderSizeExceeded) {
+	plain, err := io.ReadAll(io.LimitReader(from, limit+1))
+	if int64(len(plain)) > limit {
 		return nil, ErrTooLarge
 	}
 	return plain, err
 }
+
+// Overhead is the memory that decoding takes, as a multiple of its limit.
+const Overhead = 6
 
 func newReader(coding string, body []byte, limit int64) (io.Reader, error) {
 	switch coding {
@@ -57,12 +64,37 @@ func newReader(coding string, body []byte, limit int64) (io.Reader, error) {
 		}
 		return flate.NewReader(bytes.NewReader(body)), nil
 	case "br":
-		return brotli.NewReader(bytes.NewReader(body)), nil
-	case "zstd":
-		// A buffer is decoded in one go, which needs no window and starts no goroutine.
-		const window = 8 << 20 // RFC 9659
-		return zstd.NewReader(bytes.NewBuffer(body), zstd.WithDecodeBuffersBelow(math.MaxInt), zstd.WithDecoderConcurrency(1),
-			zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxMemory(uint64(max(limit, window))))
+		first := withSmallWindow(body[0], limit)
+		return brotli.NewReader(io.MultiReader(bytes.NewReader([]byte{first}), bytes.NewReader(body[1:]))), nil
 	}
 	return nil, ErrUnknown
+}
+
+// withSmallWindow changes the first byte of a Brotli stream, which asks for a window of up to 16 MiB (RFC 7932, 9.1).
+// Any window that exceeds the output gives the same result.
+func withSmallWindow(first byte, limit int64) byte {
+	const leastBits, unusedBytes = 17, 16
+	enough := byte(max(bits.Len64(uint64(limit+unusedBytes))-leastBits, 1))
+	if first&1 == 0 || first>>1&7 <= enough {
+		return first
+	}
+	return first&^0b1110 | enough<<1
+}
+
+// decodeZstd tries ever larger buffers. A reader would allocate the window that the body asks for.
+func decodeZstd(body []byte, limit int64) ([]byte, error) {
+	decoder, err := zstd.NewReader(nil, zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true))
+	if err != nil {
+		return nil, err
+	}
+	defer decoder.Close()
+	for size := 16 * int64(len(body)); ; size *= 4 {
+		plain, err := decoder.DecodeAll(body, make([]byte, 0, min(size, limit)))
+		switch {
+		case !errors.Is(err, zstd.ErrDecoderSizeExceeded):
+			return plain, err
+		case size >= limit:
+			return nil, ErrTooLarge
+		}
+	}
 }
