@@ -18,15 +18,15 @@ func TestAMirrorIsTheNameOfAnotherCluster(t *testing.T) {
 		"{ one: 0, mirror: 1 }":                                             `there is no cluster "mirror"`, // weights, as before there was a mirror
 		"{ cluster: 'one', mirror: 'two', on: { 429: 'two', 500: 'one' } }": "one two",
 
-		"{ cluster: 'one', mirror: { cluster: 'two', ignore: ['at', 'items[].id', '*'] } }": "one two at items[].id *",
-		"{ cluster: 'one', mirror: { cluster: 'two' } }":                                    "one two",
-		"{ cluster: 'one', mirror: { cluster: null, ignore: ['at'] } }":                     "one ",
-		"{ cluster: 'one', mirror: { ignore: ['at'] } }":                                    "mirror.cluster is undefined; expected a cluster name",
-		"{ cluster: 'one', mirror: { cluster: 'two', ignores: [] } }":                       `mirror has the unknown key "ignores"`,
-		"{ cluster: 'one', mirror: { cluster: 'two', ignore: 'at' } }":                      `mirror.ignore is the string "at"; expected a list`,
-		"{ cluster: 'one', mirror: { cluster: 'two', ignore: [/at/] } }":                    "mirror.ignore[0] is ",
-		"{ cluster: 'one', mirror: { cluster: 'two', ignore: ['a', 'items[0].id'] } }":      `mirror.ignore[1] is the string "items[0].id"; write [] for the items`,
-		"{ cluster: 'one', mirror: { cluster: 'two', ignore: Array(101).fill('a') } }":      "mirror.ignore has 101 paths",
+		"{ cluster: 'one', mirror: { cluster: 'two', ignore: ['at', 'items[].id', '*'] } }":         "one two at items[].id *",
+		"{ cluster: 'one', mirror: { cluster: 'two' } }":                                            "one two",
+		"{ cluster: 'one', mirror: { cluster: null, ignore: ['at'] } }":                             "one ",
+		"{ cluster: 'one', mirror: { ignore: ['at'] } }":                                            "mirror.cluster is undefined; expected a cluster name",
+		"{ cluster: 'one', mirror: { cluster: 'two', ignores: [] } }":                               `mirror has the unknown key "ignores"`,
+		"{ cluster: 'one', mirror: { cluster: 'two', ignore: 'at' } }":                              `mirror.ignore is the string "at"; expected a list`,
+		"{ cluster: 'one', mirror: { cluster: 'two', ignore: [/at/] } }":                            "mirror.ignore[0] is ",
+		"{ cluster: 'one', mirror: { cluster: 'two', ignore: ['a', 'items[0]' + '.id'.slice()] } }": `mirror.ignore[1] is the string "items[0].id"; write [] for the items`,
+		"{ cluster: 'one', mirror: { cluster: 'two', ignore: Array(101).fill('a') } }":              "mirror.ignore has 101 paths",
 	} {
 		s := load(t, "function route() { return "+returned+"; }")
 		d := s.Route(get("/"))
@@ -58,7 +58,7 @@ func TestInvalidMirrorsAreReportedAtLoad(t *testing.T) {
   if (req.path === '/a') return { cluster: 'one', mirror: 5 };
   if (req.path === '/b') return { cluster: 'one', mirror: req.query.a ? 'two' : 'tow' };
   if (req.path === '/c') return { cluster: 'one', mirror: { cluster: 'too', ignore: [req.path] } };
-  if (req.path === '/d') return { cluster: 'one', mirror: { cluster: req.query.to, ignore: ['a..b'] } };
+  if (req.path === '/d') return { cluster: 'one', mirror: { cluster: req.query.to, ignore: [5] } };
   return { cluster: 'one', mirror: ['two'] };
 }`)
 	logged := ""
@@ -69,11 +69,28 @@ func TestInvalidMirrorsAreReportedAtLoad(t *testing.T) {
 		"route.js:2:59: returning this fails the request: mirror is the number 5; expected a cluster name",
 		`route.js:3:81: route returns "tow", which is not a cluster; did you mean "two"?`,
 		`route.js:4:70: route returns "too", which is not a cluster`,
-		`returning this fails the request: mirror.ignore[0] is the string "a..b"; a key is missing`,
+		`returning this fails the request: mirror.ignore[0] is the number 5; expected a path`,
 		"route.js:6:36: returning this fails the request: mirror is an array",
 	} {
 		if !strings.Contains(logged, want) {
 			t.Errorf("the log lacks %s:\n%s", want, logged)
 		}
 	}
+}
+
+func TestMistakesInAMirrorAreFoundWhereverItIsWritten(t *testing.T) {
+	for _, code := range []string{
+		"function route(req) { return { cluster: 'one', mirror: req.query.a ? MIRROR : null }; }",
+		"const next = MIRROR; const route = (req) => ({ cluster: 'one', mirror: req.method === 'GET' ? next : null });",
+		"const mirror = MIRROR; function copied() { return { cluster: 'one', mirror }; } function route() { return copied(); }",
+	} {
+		_, err := tryLoad(t, strings.Replace(code, "MIRROR", "{ cluster: 'two', ignore: ['at', 'items[*].id'] }", 1))
+		if err == nil || !strings.Contains(err.Error(), `route.js:1:`) || !strings.Contains(err.Error(), `malformed path "items[*].id"; write []`) {
+			t.Errorf("%s: %v", code, err)
+		}
+		if logged := load(t, strings.Replace(code, "MIRROR", "{ cluster: 'tow' }", 1)).messages(); strings.Count(logged, `"tow", which is not a cluster`) != 1 {
+			t.Errorf("%s: %s", code, logged)
+		}
+	}
+	load(t, "const rule = { cluster: 'one', ignore: ['/health'] }; function route() { return { cluster: rule.cluster, mirror: 'two' }; }")
 }
