@@ -9,7 +9,8 @@ type MirrorStatus struct {
 	Different   uint64             `json:"different"`   // responses with another status than the client got
 	Failed      uint64             `json:"failed"`      // copies without a response
 	Dropped     uint64             `json:"dropped"`     // not sent, because the mirror is slow or memory is short
-	Skipped     uint64             `json:"skipped"`     // not sent, because the body is too long, or no other backend than the request's is left
+	Skipped     uint64             `json:"skipped"`     // not sent, because the body is too long, the request asks for an upgrade, or no other backend than the request's is left
+	Unanswered  uint64             `json:"unanswered"`  // not sent, because the request itself got no response from its cluster
 	Differences []MirrorDifference `json:"differences"` // pairs of statuses that differed, the most frequent first
 	Bodies      MirrorBodies       `json:"bodies"`      // bodies of the responses with the same status
 }

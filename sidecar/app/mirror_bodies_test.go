@@ -171,6 +171,11 @@ func TestVerifyWaitsForCopiesAndPassesOnlyOnProof(t *testing.T) {
 		m.reset()
 		post(t, m.client, "http://"+m.addr+"/", strings.Repeat("x", 2<<20), true)
 		m.expectRefusal("1 not sent")
+
+		m.reset()
+		m.old.die()
+		m.get("/")
+		m.expectRefusal("1 not sent, because the request itself got no response")
 	})
 }
 

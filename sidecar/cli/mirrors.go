@@ -15,7 +15,8 @@ import (
 // printMirrors prints how the responses of mirrors differ from those that clients got.
 func printMirrors(out io.Writer, all []admin.MirrorStatus) {
 	for _, m := range all {
-		fmt.Fprintf(out, "mirror %s  same status %d  other status %d  failed %d  dropped %d  skipped %d\n", m.Cluster, m.Same, m.Different, m.Failed, m.Dropped, m.Skipped)
+		fmt.Fprintf(out, "mirror %s  same status %d  other status %d  failed %d  dropped %d  skipped %d  unanswered %d\n",
+			m.Cluster, m.Same, m.Different, m.Failed, m.Dropped, m.Skipped, m.Unanswered)
 		for _, d := range m.Differences {
 			status, mirrored := cmp.Or(d.GRPC, strconv.Itoa(d.Status)), cmp.Or(d.MirroredGRPC, strconv.Itoa(d.Mirrored))
 			if d.Mirrored == 0 {

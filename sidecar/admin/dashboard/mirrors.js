@@ -65,7 +65,7 @@ function mirror({ cluster }) {
   return {
     node: el('div', null, el('h3', null, cluster), told, table, bodies.node),
     update(now) {
-      say(told, `Since the start: ${sumOf([[now.same, 'with the same status'], [now.different, 'with another status'], [now.failed, 'with no response'], [now.dropped, 'not sent because the mirror is slow or memory is low'], [now.skipped, 'not sent because the body was too large or no other backend was available']])}.`);
+      say(told, `Since the start: ${sumOf([[now.same, 'with the same status'], [now.different, 'with another status'], [now.failed, 'with no response'], [now.dropped, 'not sent because the mirror is slow or memory is low'], [now.skipped, 'not sent because the body was too large or no other backend was available'], [now.unanswered, 'not sent because the request itself got no response']])}.`);
       table.hidden = now.differences.length === 0;
       keyed(rows, now.differences, (one) => statusesOf(one).join(' '), (one) => row(statusesOf(one)));
       bodies.update(now.bodies);

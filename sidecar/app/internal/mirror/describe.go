@@ -26,9 +26,11 @@ func describe(c *proxy.Copied, mirror string) string {
 		return "did not respond: " + cause.Of(c.Err, 0)
 	case proxy.CopyDropped:
 		return "got no copy, because it cannot keep up with the traffic or memory is low"
+	case proxy.Unanswered:
+		return "got no copy, because the request itself got no response"
 	case proxy.NotCopied:
 	}
-	return "got no copy, because the body was longer than script.body or incomplete, or every backend had already received the request"
+	return "got no copy, because the body was longer than script.body or incomplete, the request asked for an upgrade, or every backend had already received the request"
 }
 
 // describeBody continues a sentence about an equal status.

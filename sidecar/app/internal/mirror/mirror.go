@@ -84,7 +84,9 @@ func (m *Mirror) Counts() telemetry.Mirrored {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	t := &m.total
-	counts := telemetry.Mirrored{Cluster: m.name(), Same: t.Same, Different: t.Different, Failed: t.Failed, Dropped: t.Dropped, Skipped: t.Skipped}
+	counts := telemetry.Mirrored{
+		Cluster: m.name(), Same: t.Same, Different: t.Different, Failed: t.Failed, Dropped: t.Dropped, Skipped: t.Skipped, Unanswered: t.Unanswered,
+	}
 	for rule, n := range m.byRule {
 		counts.Bodies = append(counts.Bodies, telemetry.MirroredBodies{
 			Rule: rule, Same: n.Same, Different: n.Different, NotCompared: n.NotCompared, StatusOnly: n.StatusOnly,
@@ -104,5 +106,5 @@ func (m *Mirror) status(of *statuses, reader admin.Reader) (admin.MirrorStatus, 
 	s := of.status(m.log)
 	s.Cluster, s.Bodies = m.name(), m.period.bodies.status(reader, m.log)
 	s.Bodies.Since = m.period.since
-	return s, s.Same+s.Different+s.Failed+s.Dropped+s.Skipped > 0
+	return s, s.Same+s.Different+s.Failed+s.Dropped+s.Skipped+s.Unanswered > 0
 }

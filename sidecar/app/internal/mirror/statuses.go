@@ -31,6 +31,8 @@ func (s *statuses) add(c *proxy.Copied) {
 		s.Dropped++
 	case proxy.NotCopied:
 		s.Skipped++
+	case proxy.Unanswered:
+		s.Unanswered++
 	}
 }
 

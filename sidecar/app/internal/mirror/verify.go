@@ -83,7 +83,8 @@ func faultsOf(s *admin.MirrorStatus, unfinished uint64) string {
 	add(s.Failed, "without a response")
 	add(s.Bodies.NotCompared, "with a body that was not compared")
 	add(s.Dropped, "not sent, because the mirror was slow or memory was short (send fewer requests at a time)")
-	add(s.Skipped, "not sent, because the request's body was larger than script.body, or no other backend was left")
+	add(s.Skipped, "not sent, because the request asked for an upgrade or had a body above script.body, or no other backend was left")
+	add(s.Unanswered, "not sent, because the request itself got no response")
 	add(unfinished, fmt.Sprintf("still under way after %v", maxWait))
 	return strings.Join(all, "; ")
 }
