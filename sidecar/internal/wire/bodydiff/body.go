@@ -20,7 +20,7 @@ var (
 	ErrUnreadable = errors.New("a body has an unknown or damaged Content-Encoding")
 )
 
-// Head is what the head of a response says about its body.
+// Head holds the fields of a response that describe its body.
 type Head struct {
 	Type, Encoding string
 	Length         int64 // Length is 0 if it is not known.
