@@ -48,6 +48,7 @@ type Guard struct {
 	// mu guards the fields below, and the calls of memory.
 	mu          sync.Mutex
 	last        reading
+	buffers     rise
 	admitted    int64 // The connections since the last reading may have taken this many bytes.
 	readAt      time.Time
 	collectedAt time.Time
@@ -210,9 +211,7 @@ func (g *Guard) look(maxAge time.Duration) {
 // read takes a reading, and acts on it. The caller holds mu.
 func (g *Guard) read() {
 	g.measure()
-	// Pools and idle goroutines keep the memory of an earlier crowd, which must go before any client does.
-	mayHoldUnused := g.last.isCrowd() && g.last.room(Connection) < 0 && time.Since(g.collectedAt) >= 2*collectEvery
-	if mayHoldUnused || g.last.needsCollection() {
+	if g.last.mayHoldUnused() && time.Since(g.collectedAt) >= 2*collectEvery || g.last.needsCollection() {
 		g.collect()
 	}
 	r := g.last
@@ -240,11 +239,12 @@ func (g *Guard) measure() {
 	r.sockets, r.clients, r.longLived = g.host.Sockets()
 	r.requests = g.host.RequestMemory()
 	r.Usage = g.memory.Usage(r.sockets)
+	r.filling = g.buffers.add(r.Buffers, time.Now())
 	g.last, g.admitted, g.readAt = r, 0, time.Now()
 	g.unread.Store(r.room(survival) / 2)
 	g.memory.LimitHeap(r.heapLimit())
 	if r.spare() < r.step() {
 		g.memory.ShrinkCode()
 	}
-	g.host.LimitGrowth(r.room(request))
+	g.host.LimitGrowth(r.roomForRequests())
 }

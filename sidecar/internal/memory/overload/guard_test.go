@@ -264,3 +264,39 @@ func TestASmallCrowdFitsBesideALargeHeap(t *testing.T) {
 		}
 	})
 }
+
+func TestFewerRequestsStartWhileTheBuffersOfACrowdFill(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		m, g := newModel(64 * mib)
+		m.sockets = 400
+		g.look(0)
+		m.buffers = 14 * mib
+		g.look(0)
+		filling := m.growth
+		for range 2 {
+			<-time.After(risePeriod)
+			g.look(0)
+		}
+		if filling > 4*mib || m.growth < 25*mib {
+			t.Errorf("requests may take %d MiB while the buffers fill, and %d afterwards", filling/mib, m.growth/mib)
+		}
+	})
+}
+
+func TestPoolsAreNotCollectedWhileBuffersFill(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		m, g := newModel(64 * mib)
+		m.sockets, m.live = 400, 40*mib
+		g.look(0)
+		m.buffers = 13 * mib
+		g.look(0)
+		filling := m.collections
+		for range 2 {
+			<-time.After(risePeriod)
+			g.look(0)
+		}
+		if filling != 0 || m.collections != 1 {
+			t.Errorf("%d collections while the buffers fill, and %d in all", filling, m.collections)
+		}
+	})
+}

@@ -34,6 +34,7 @@ type reading struct {
 	limit                       int64
 	sockets, clients, longLived int
 	requests                    int64 // Running and waiting requests take so many bytes.
+	filling                     int64 // Socket buffers have lately grown by so many bytes.
 	resetting                   bool  // Slow clients have just been reset.
 }
 
@@ -75,6 +76,15 @@ func (r reading) reusable() int64 { return min(r.Garbage, r.step()) }
 
 // room returns the bytes that running work of a priority may still take; negative if its margin is used.
 func (r reading) room(p Priority) int64 { return r.free(r.incoming()) + r.reusable() - r.margin(p) }
+
+// roomForRequests is room for further requests. While the buffers of a crowd are filling, the running requests have
+// not shown what they take. A busy sidecar leaves their data in the backends' sockets, where no reset frees it.
+func (r reading) roomForRequests() int64 {
+	if r.sockets < fewSockets {
+		return r.room(request)
+	}
+	return r.room(request) - 2*r.filling
+}
 
 // messages returns the bytes that a message in each of so many sockets adds to the usage.
 func (r reading) messages(sockets int) int64 {
@@ -119,6 +129,12 @@ func (r reading) spare() int64 {
 // heapLimit returns the size at which garbage is collected. It stays above what the heap needs, or the collector
 // would run all the time.
 func (r reading) heapLimit() int64 { return r.Heap + max(r.spare(), r.step()*3/2-r.Garbage) }
+
+// mayHoldUnused reports whether pools and idle goroutines may keep the memory of an earlier crowd, which must go
+// before any client does. The sidecar empties no socket during that collection, so it is left out while they fill.
+func (r reading) mayHoldUnused() bool {
+	return r.isCrowd() && r.room(Connection) < 0 && r.filling < r.step()/4
+}
 
 // needsCollection reports whether garbage has to go at once. The collector itself acts only when the heap grows.
 func (r reading) needsCollection() bool {
