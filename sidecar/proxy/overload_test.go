@@ -78,7 +78,7 @@ func expectMemoryFull(t *testing.T, got *answer, what string) {
 
 func TestFullContainerRefusesLongLivedConnectionsAndServesPages(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
-		sc, memory := newCrowded(t, 55)
+		sc, memory := newCrowded(t, 59)
 		for _, request := range []string{upgrading, getEvents} {
 			expectMemoryFull(t, sc.exchange(t, request), "WebSockets or event streams")
 		}
@@ -97,7 +97,7 @@ func TestFullContainerRefusesLongLivedConnectionsAndServesPages(t *testing.T) {
 
 func TestListenerWaitsASecondForMemoryAndThenRefusesWithoutGoroutines(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		sc, memory := newCrowded(t, 60)
+		sc, memory := newCrowded(t, 62)
 		<-time.After(2 * time.Second)
 		synctest.Wait()
 		before := runtime.NumGoroutine()
@@ -111,7 +111,7 @@ func TestListenerWaitsASecondForMemoryAndThenRefusesWithoutGoroutines(t *testing
 		<-time.After(time.Second)
 		dialRaw(t, sc.addr).send(getEvents).head()
 
-		memory.fillTo(60)
+		memory.fillTo(62)
 		for range 40 {
 			dialRaw(t, sc.addr)
 		}
@@ -166,7 +166,7 @@ func TestReportOfATunnelHasItsRequestAlthoughOthersReuseItsExchange(t *testing.T
 func TestRequestsStartOnlyAsFastAsTheContainerShowsWhatTheyTake(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		up, memory := newStreaming(t, ""), new(container)
-		memory.fillTo(48) // leaves room for about 35 downloads
+		memory.fillTo(52) // leaves room for about 35 downloads
 		sc := newSidecar(t, to(up), inCleartext, memory.option, func(s *setup) { s.settings.Limits.Memory = 16 << 20 })
 		startedAfter := func(d time.Duration) int {
 			<-time.After(d)
@@ -177,7 +177,7 @@ func TestRequestsStartOnlyAsFastAsTheContainerShowsWhatTheyTake(t *testing.T) {
 			dialRaw(t, sc.addr).send(getRoot)
 		}
 		first := startedAfter(100 * time.Millisecond)
-		memory.fillTo(60)
+		memory.fillTo(62)
 		whileFull := startedAfter(2 * time.Second)
 		memory.fillTo(20)
 		if later := startedAfter(time.Second); first < 20 || first > 50 || whileFull != first || later != 100 {
