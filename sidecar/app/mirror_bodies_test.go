@@ -181,18 +181,22 @@ func TestVerifyWaitsForCopiesAndPassesOnlyOnProof(t *testing.T) {
 
 func TestAFileIsComparedWhileItsClientGetsItCompressed(t *testing.T) {
 	t.Parallel()
-	folder, text, next := t.TempDir(), strings.Repeat("a line of text\n", 10_000), newBackend(t, "next")
-	writeFile(t, filepath.Join(folder, "a.txt"), text)
-	if err := os.Chtimes(filepath.Join(folder, "a.txt"), time.Time{}, time.Now().Add(-time.Hour)); err != nil { // a new file is not cached
+	folder, err := filepath.Abs("../../docs/reference") // a new file would not be cached in its compressed form
+	if err != nil {
 		t.Fatal(err)
 	}
+	content, err := os.ReadFile(filepath.Join(folder, "scripts.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, next := string(content), newBackend(t, "next")
 	next.does(sends(text))
 	s := startScript(t, "function route() { return { cluster: 'one', mirror: 'two' } }",
 		fmt.Sprintf("listen: [{ address: '127.0.0.1:0', compress: true }]\nclusters:\n  one: { folder: %q }\n  two: { backends: %s }\n", folder, list(next)))
-	for range 3 {
-		if a := s.get("/a.txt"); a.body != text {
+	for range 10 {
+		if a := s.get("/scripts.md"); a.body != text {
 			t.Fatalf("got %d with %d bytes", a.status, len(a.body))
 		}
 	}
-	eventually(t, "the bodies are the same", func() bool { return s.mirrorOf().Bodies.Same == 3 })
+	eventually(t, "the bodies are the same", func() bool { return s.mirrorOf().Bodies.Same == 10 })
 }
