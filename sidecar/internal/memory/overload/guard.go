@@ -48,7 +48,7 @@ type Guard struct {
 	// mu guards the fields below, and the calls of memory.
 	mu          sync.Mutex
 	last        reading
-	buffers     rise
+	buffers     rise  // buffers follows the bytes in sockets.
 	admitted    int64 // The connections since the last reading may have taken this many bytes.
 	readAt      time.Time
 	collectedAt time.Time
@@ -211,7 +211,8 @@ func (g *Guard) look(maxAge time.Duration) {
 // read takes a reading, and acts on it. The caller holds mu.
 func (g *Guard) read() {
 	g.measure()
-	if g.last.mayHoldUnused() && time.Since(g.collectedAt) >= 2*collectEvery || g.last.needsCollection() {
+	freesUnused := g.last.mayHoldUnused() && time.Since(g.collectedAt) >= 2*collectEvery
+	if freesUnused || g.last.needsCollection() {
 		g.collect()
 	}
 	r := g.last

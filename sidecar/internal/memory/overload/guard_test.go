@@ -265,18 +265,24 @@ func TestASmallCrowdFitsBesideALargeHeap(t *testing.T) {
 	})
 }
 
+// fillBuffers lets the buffers grow at once, and then rest. It returns the model as it was just after they had grown.
+func (m *model) fillBuffers(g *Guard, bytes int64) (filling model) {
+	g.look(0)
+	m.buffers = bytes
+	g.look(0)
+	filling = *m
+	for range 2 {
+		<-time.After(risePeriod)
+		g.look(0)
+	}
+	return filling
+}
+
 func TestFewerRequestsStartWhileTheBuffersOfACrowdFill(t *testing.T) {
 	faketime.Test(t, func(t *testing.T) {
 		m, g := newModel(64 * mib)
 		m.sockets = 400
-		g.look(0)
-		m.buffers = 14 * mib
-		g.look(0)
-		filling := m.growth
-		for range 2 {
-			<-time.After(risePeriod)
-			g.look(0)
-		}
+		filling := m.fillBuffers(g, 14*mib).growth
 		if filling > 4*mib || m.growth < 25*mib {
 			t.Errorf("requests may take %d MiB while the buffers fill, and %d afterwards", filling/mib, m.growth/mib)
 		}
@@ -287,14 +293,7 @@ func TestPoolsAreNotCollectedWhileBuffersFill(t *testing.T) {
 	faketime.Test(t, func(t *testing.T) {
 		m, g := newModel(64 * mib)
 		m.sockets, m.live = 400, 40*mib
-		g.look(0)
-		m.buffers = 13 * mib
-		g.look(0)
-		filling := m.collections
-		for range 2 {
-			<-time.After(risePeriod)
-			g.look(0)
-		}
+		filling := m.fillBuffers(g, 13*mib).collections
 		if filling != 0 || m.collections != 1 {
 			t.Errorf("%d collections while the buffers fill, and %d in all", filling, m.collections)
 		}
