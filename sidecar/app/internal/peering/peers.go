@@ -95,7 +95,7 @@ func (p *Peers) Open(monitor *health.Monitor) error {
 		return nil
 	}
 	p.monitor = monitor
-	if err := p.mesh.Announce(gossip.Info{Service: p.options.Service(), Release: p.release}); err != nil { // so that it joins with its service
+	if err := p.mesh.Announce(p.info()); err != nil { // or the first peers would report that its versions differ
 		return err
 	}
 	failed := make(chan error, 1)
@@ -285,7 +285,7 @@ func (p *Peers) info() gossip.Info {
 	i := p.options.Versions()
 	i.Version, i.Script, i.Draining = cut(i.Version), cut(i.Script), p.Draining()
 	i.Service, i.Release, i.Clusters = p.options.Service(), p.release, p.fingerprints()
-	if fronts := p.appAddresses(); len(fronts) > 0 {
+	if fronts := p.appAddresses(); len(fronts) > 0 && fronts[0].IsValid() { // the mesh has an address once it runs
 		i.Fronts = fronts[0].String()
 	}
 	return i
