@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"outrider/sidecar/health"
+	"outrider/sidecar/health/check"
 )
 
 // handleCheckedPages adds the app's pages for health checks.
@@ -225,7 +225,7 @@ func TestAnIdleAppThatIsDownIsRestartedAndStaysDownUntilItPasses(t *testing.T) {
 	if listed, check := s.get("/list"), s.probe("GET", "/healthz", ""); listed.body != "spare" || check.status != http.StatusServiceUnavailable {
 		t.Errorf("during the restart: %+v and %+v", listed, check)
 	}
-	if (health.GRPC{}).Check(t.Context(), mustParse(t, s.addr)) == nil {
+	if (check.GRPC{}).Check(t.Context(), mustParse(t, s.addr)) == nil {
 		t.Error("a check by gRPC passes")
 	}
 	writeFile(t, file, "")

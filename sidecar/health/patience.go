@@ -1,8 +1,9 @@
 package health
 
 import (
-	"errors"
 	"time"
+
+	"outrider/sidecar/health/check"
 )
 
 // patientSpacing is the least time between two patient checks that fail, as a multiple of their timeout.
@@ -21,18 +22,18 @@ type patience struct {
 }
 
 // checkerFor returns the check that begins now.
-func (w *watch) checkerFor(now time.Time) Checker {
+func (w *watch) checkerFor(now time.Time) check.Checker {
 	p := &w.patience
-	_, tcp := w.target.checker().(TCP)
+	_, tcp := w.target.checker().(check.TCP)
 	p.running = tcp && (p.needed || p.wrong && (w.pending || w.streak.Down) && !now.Before(p.next))
 	return w.target.patientChecker(p.running)
 }
 
 // patientChecker returns the target's check, and makes it patient if it can be and is asked to.
-func (t *Target) patientChecker(patient bool) Checker {
+func (t *Target) patientChecker(patient bool) check.Checker {
 	checker := t.checker()
-	if tcp, ok := checker.(TCP); patient && ok {
-		tcp.patient = true
+	if tcp, ok := checker.(check.TCP); patient && ok {
+		tcp.Patient = true
 		return tcp
 	}
 	return checker
@@ -40,12 +41,12 @@ func (t *Target) patientChecker(patient bool) Checker {
 
 // note records the result of a check, which has taken some time.
 func (p *patience) note(err error, took, timeout time.Duration, now time.Time) {
-	_, p.wrong = errors.AsType[wrongResponse](err)
+	p.wrong = check.IsWrongResponse(err)
 	switch {
 	case !p.running:
 	case p.wrong:
 		p.next = now.Add(patientSpacing * timeout)
-	case err == nil && took > responsePause:
+	case err == nil && took > check.ResponsePause:
 		p.needed = true
 	}
 }

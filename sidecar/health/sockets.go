@@ -1,6 +1,10 @@
 package health
 
-import "time"
+import (
+	"time"
+
+	"outrider/sidecar/health/check"
+)
 
 // sockets bounds the sockets that checks use at the same time. Checks that are due get them
 // in turn.
@@ -46,17 +50,7 @@ func (s *sockets) take(w *watch) int {
 }
 
 // sockets returns how many sockets a check of the target may use at the same time.
-func (t *Target) sockets() int {
-	if c, ok := t.checker().(interface{ sockets() int }); ok {
-		return c.sockets()
-	}
-	return 1
-}
-
-func (c TCP) sockets() int  { return c.Dialer.sockets() }
-func (c TLS) sockets() int  { return c.Dialer.sockets() }
-func (c HTTP) sockets() int { return c.Dialer.sockets() }
-func (c GRPC) sockets() int { return c.Dialer.sockets() }
+func (t *Target) sockets() int { return check.Sockets(t.checker()) }
 
 // Delay describes a check that began late.
 type Delay struct {

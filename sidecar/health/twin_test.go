@@ -30,7 +30,7 @@ func (s *simulation) newTwin(n *node) *twin {
 func (tw *twin) checked(k Key, err error, began time.Time) {
 	if tw != nil {
 		tw.watches[k].begin(began)
-		tw.note(check{watch: tw.watches[k]}, err)
+		tw.note(job{watch: tw.watches[k]}, err)
 	}
 }
 

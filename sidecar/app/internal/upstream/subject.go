@@ -9,10 +9,11 @@ import (
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/config"
 	"outrider/sidecar/health"
+	"outrider/sidecar/health/check"
 )
 
 // subjectOf returns what claims about a backend and its check are called; zero if it is not shared.
-func (r *Registry) subjectOf(u *Cluster, b *cluster.Backend, checker health.Checker) health.Subject {
+func (r *Registry) subjectOf(u *Cluster, b *cluster.Backend, checker check.Checker) health.Subject {
 	s := health.Subject{Endpoint: r.options.Endpoint(u.Config, b.Addr().AddrPort())}
 	switch {
 	case s.Endpoint == health.Endpoint{}:
@@ -27,19 +28,19 @@ func (r *Registry) subjectOf(u *Cluster, b *cluster.Backend, checker health.Chec
 // identify returns the kind of a check at an address, and a hash of what it sends and expects. Checks that can
 // disagree about a backend need different hashes, or each would refute the claims of the other. Defaults add
 // nothing to the text that is hashed, so that plain checks have the same hash in all releases.
-func identify(checker health.Checker, address string) (health.ClaimKind, uint32) {
+func identify(checker check.Checker, address string) (health.ClaimKind, uint32) {
 	var text string
 	switch c := checker.(type) {
-	case health.HTTP:
+	case check.HTTP:
 		text = describeHTTP(c, address)
-	case health.GRPC:
+	case check.GRPC:
 		text = c.Host + "grpc " + c.Service
-	case health.TLS:
+	case check.TLS:
 		if c.Preface == "" {
 			return health.ByTLS, 0
 		}
 		text = "tls " + c.Preface
-	case health.TCP:
+	case check.TCP:
 		if c.Send+c.Expect+c.Preface == "" {
 			return health.ByTCP, 0
 		}
@@ -51,12 +52,12 @@ func identify(checker health.Checker, address string) (health.ClaimKind, uint32)
 }
 
 // describeHTTP returns the path of a check, and whatever else differs from the defaults.
-func describeHTTP(c health.HTTP, address string) string {
+func describeHTTP(c check.HTTP, address string) string {
 	text := c.Path + " "
 	if c.Host != address {
 		text += c.Host
 	}
-	if c.BodyMatch != "" || !slices.Equal(c.StatusRanges, []health.StatusRange{{From: 200, To: 399}}) {
+	if c.BodyMatch != "" || !slices.Equal(c.StatusRanges, []check.StatusRange{{From: 200, To: 399}}) {
 		text += fmt.Sprintln(c.StatusRanges, c.BodyMatch)
 	}
 	if len(c.Header) > 0 {

@@ -1,6 +1,6 @@
 //go:build !portable
 
-package health
+package check
 
 import (
 	"context"
@@ -77,7 +77,7 @@ func TestOtherTCPChecksFinishTheHandshake(t *testing.T) {
 	t.Parallel()
 	ln, addr := idleListener(t)
 	for want, c := range map[string]TCP{"": {}, "PING": {Quiet: true, Send: "PING"}, "PROXY": {Quiet: true, Preface: "PROXY"}} {
-		rest, err := c.begin(addr, poll.Timeout)
+		rest, err := c.Begin(addr, poll.Timeout)
 		if rest != nil {
 			err = rest.Check(t.Context(), addr)
 		}

@@ -1,4 +1,4 @@
-package health
+package check
 
 import (
 	"bytes"
@@ -74,7 +74,7 @@ const maxStatus = 1 << 10
 
 func judgeGRPC(response *http.Response) error {
 	if response.StatusCode != http.StatusOK {
-		return failure{reason: "status " + strconv.Itoa(response.StatusCode)}
+		return Failure{Reason: "status " + strconv.Itoa(response.StatusCode)}
 	}
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxStatus))
 	if err != nil {
@@ -87,20 +87,20 @@ func judgeGRPC(response *http.Response) error {
 	switch code {
 	case "0":
 	case "":
-		return failure{reason: "no gRPC response"}
+		return Failure{Reason: "no gRPC response"}
 	case "5":
-		return failure{reason: "service unknown"}
+		return Failure{Reason: "service unknown"}
 	case "12":
-		return failure{reason: "no grpc.health.v1"}
+		return Failure{Reason: "no grpc.health.v1"}
 	default:
-		return failure{reason: "grpc-status " + code}
+		return Failure{Reason: "grpc-status " + code}
 	}
 	serving, err := isServing(body)
 	if err != nil {
-		return failure{reason: "no gRPC response", err: err}
+		return Failure{Reason: "no gRPC response", Err: err}
 	}
 	if !serving {
-		return failure{reason: "not serving"}
+		return Failure{Reason: "not serving"}
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package health
+package check
 
 import (
 	"bufio"
@@ -14,11 +14,17 @@ import (
 	"testing"
 	"time"
 
+	"go.uber.org/goleak"
+
 	"outrider/integration/testkit/program"
 	"outrider/integration/testkit/testcert"
 	"outrider/sidecar/internal/base/cause"
 	"outrider/sidecar/netaddr"
 )
+
+func TestMain(m *testing.M) {
+	goleak.VerifyTestMain(m)
+}
 
 // server is a backend on loopback that treats every connection the same way.
 type server struct {

@@ -1,4 +1,4 @@
-package health
+package check
 
 import (
 	"bufio"
@@ -85,7 +85,7 @@ func (c HTTP) protocols() []string {
 func (c HTTP) exchange(ctx context.Context, conn net.Conn, addr netaddr.Addr) error {
 	request, err := c.request(addr)
 	if err != nil {
-		return failure{reason: "invalid check request: " + err.Error(), err: err}
+		return Failure{Reason: "invalid check request: " + err.Error(), Err: err}
 	}
 	if c.HTTP2 {
 		response, err := overHTTP2(ctx, conn, request)
@@ -148,11 +148,11 @@ func head(conn net.Conn, request *http.Request) (*http.Response, error) {
 		response, err := http.ReadResponse(reader, request)
 		switch {
 		case err != nil && limited.N == 0:
-			return nil, failure{reason: "response head too long: the limit is 64 KiB", err: err}
+			return nil, Failure{Reason: "response head too long: the limit is 64 KiB", Err: err}
 		case err != nil && limited.N == maxHead && !cause.Timeout(err):
 			return nil, &cause.Silent{Err: err}
 		case err != nil && !isTransport(err):
-			return nil, failure{reason: "no HTTP response", err: err}
+			return nil, Failure{Reason: "no HTTP response", Err: err}
 		case err != nil:
 			return nil, err
 		case response.StatusCode >= 200 || response.StatusCode == http.StatusSwitchingProtocols:
@@ -164,7 +164,7 @@ func head(conn net.Conn, request *http.Request) (*http.Response, error) {
 
 func (c HTTP) evaluate(response *http.Response, conn net.Conn) error {
 	if !c.wanted(response.StatusCode) {
-		return failure{reason: "status " + strconv.Itoa(response.StatusCode)}
+		return Failure{Reason: "status " + strconv.Itoa(response.StatusCode)}
 	}
 	if c.BodyMatch == "" {
 		_ = conn.SetReadDeadline(time.Now().Add(drainTimeout))
@@ -179,7 +179,7 @@ func (c HTTP) evaluate(response *http.Response, conn net.Conn) error {
 	if err == nil {
 		reason += " in its first 64 KiB"
 	}
-	return failure{reason: reason}
+	return Failure{Reason: reason}
 }
 
 func (c HTTP) wanted(status int) bool {

@@ -1,6 +1,6 @@
 //go:build integration
 
-package health
+package check
 
 import (
 	"net"

@@ -1,6 +1,6 @@
 //go:build !linux || portable
 
-package health
+package check
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package health
+package check
 
 import (
 	"context"
@@ -24,7 +24,7 @@ func overHTTP2(ctx context.Context, conn net.Conn, request *http.Request) (*http
 	context.AfterFunc(ctx, func() { _ = session.Close() }) // every check has a context of its own
 	response, err := session.RoundTrip(request.WithContext(ctx))
 	if err != nil && !isTransport(err) {
-		return nil, failure{reason: "no HTTP/2 response", err: err}
+		return nil, Failure{Reason: "no HTTP/2 response", Err: err}
 	}
 	return response, err
 }

@@ -1,8 +1,10 @@
-package health
+package check
 
 import (
 	"context"
+	"errors"
 	"net"
+	"os"
 	"time"
 
 	"outrider/sidecar/netaddr"
@@ -14,6 +16,19 @@ type Dialer struct {
 	Reached func(netaddr.Addr) // receives the address that accepted a connection; may be nil
 	// Dial connects in place of the operating system, and only to the first address. Optional.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+}
+
+// Stay connects to addr and sends nothing. It returns nil after wait, or once the server sends something, and an
+// error if the connection ends first.
+func (d Dialer) Stay(ctx context.Context, addr netaddr.Addr, wait time.Duration) error {
+	return withConnection(ctx, d, addr, "", func(conn net.Conn) error {
+		_ = conn.SetReadDeadline(time.Now().Add(wait)) // Read reports a broken connection
+		n, err := conn.Read(make([]byte, 1))
+		if n > 0 || errors.Is(err, os.ErrDeadlineExceeded) {
+			return nil
+		}
+		return err
+	})
 }
 
 // defaultAllowed is the time limit of a check whose context has none.

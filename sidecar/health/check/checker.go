@@ -1,4 +1,6 @@
-package health
+// Package check asks one backend once whether it is healthy: over TCP, TLS, HTTP or gRPC. Package health
+// schedules the checks, and judges their results.
+package check
 
 import (
 	"bytes"
@@ -20,10 +22,25 @@ type Checker interface {
 	Check(ctx context.Context, addr netaddr.Addr) error
 }
 
-// beginner is a Checker that can usually tell the result without waiting. If not, begin
+// Beginner is a Checker that can usually tell the result without waiting. If not, Begin
 // returns the rest of the check.
-type beginner interface {
-	begin(addr netaddr.Addr, allowed time.Duration) (rest Checker, err error)
+type Beginner interface {
+	Begin(addr netaddr.Addr, allowed time.Duration) (rest Checker, err error)
+}
+
+// Sockets returns how many sockets a check may use at the same time.
+func Sockets(c Checker) int {
+	switch c := c.(type) {
+	case TCP:
+		return c.Dialer.sockets()
+	case TLS:
+		return c.Dialer.sockets()
+	case HTTP:
+		return c.Dialer.sockets()
+	case GRPC:
+		return c.Dialer.sockets()
+	}
+	return 1
 }
 
 // withConnection connects to the backend, sends preface, calls exchange, and closes the

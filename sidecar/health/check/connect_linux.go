@@ -1,6 +1,6 @@
 //go:build !portable
 
-package health
+package check
 
 import (
 	"cmp"

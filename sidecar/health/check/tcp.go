@@ -1,4 +1,4 @@
-package health
+package check
 
 import (
 	"context"
@@ -16,8 +16,8 @@ import (
 // maxGreeting limits how many bytes are searched for Expect.
 const maxGreeting = 16 << 10
 
-// responsePause is the silence after which a response may be complete.
-const responsePause = 50 * time.Millisecond
+// ResponsePause is the silence after which a response may be complete.
+const ResponsePause = 50 * time.Millisecond
 
 // TCP checks that a connection can be made. If Send is set, it is written first; if
 // Expect is set, it must appear in the first 16 KiB that the backend sends. Expect
@@ -30,15 +30,21 @@ type TCP struct {
 	// Quiet leaves the handshake of a check that only connects unfinished, so that the server has nothing to
 	// accept. It needs Linux, and has no effect on a Unix socket or with Dialer.Dial.
 	Quiet bool
-
-	patient bool // never closes its sending side, see patience
+	// Patient keeps the sending side open when the response pauses for ResponsePause.
+	Patient bool
 }
 
 // wrongResponse is the failure of a check whose response does not contain the expected text.
-type wrongResponse struct{ failure }
+type wrongResponse struct{ Failure }
 
-// begin implements beginner for checks that need no more than a connection.
-func (c TCP) begin(addr netaddr.Addr, allowed time.Duration) (rest Checker, err error) {
+// IsWrongResponse reports whether a TCP check has failed because its response lacks the expected text.
+func IsWrongResponse(err error) bool {
+	_, wrong := errors.AsType[wrongResponse](err)
+	return wrong
+}
+
+// Begin implements Beginner for checks that need no more than a connection.
+func (c TCP) Begin(addr netaddr.Addr, allowed time.Duration) (rest Checker, err error) {
 	if c.needsConn() {
 		return c, nil
 	}
@@ -78,7 +84,7 @@ func (c connecting) Check(ctx context.Context, _ netaddr.Addr) error {
 // Check makes one connection.
 func (c TCP) Check(ctx context.Context, addr netaddr.Addr) error {
 	if c.Quiet && !c.needsConn() {
-		rest, err := c.begin(addr, timeLeft(ctx))
+		rest, err := c.Begin(addr, timeLeft(ctx))
 		if rest == nil {
 			return err
 		}
@@ -106,7 +112,7 @@ func (c TCP) exchange(conn net.Conn) error {
 	if c.Expect == "" {
 		return nil
 	}
-	r := response{conn: conn, patient: c.patient}
+	r := response{conn: conn, patient: c.Patient}
 	defer r.stop()
 	found, err := find(&r, c.Expect, maxGreeting)
 	if found || err != nil && !errors.Is(err, io.EOF) && !r.began() {
@@ -116,7 +122,7 @@ func (c TCP) exchange(conn net.Conn) error {
 	if err == nil {
 		reason += " in its first 16 KiB"
 	}
-	return wrongResponse{failure{reason: reason}}
+	return wrongResponse{Failure{Reason: reason}}
 }
 
 // response reads a response of an unknown protocol, in which nothing marks the end. When the backend
@@ -133,9 +139,9 @@ func (r *response) Read(p []byte) (int, error) {
 	switch {
 	case n == 0:
 	case r.began():
-		r.paused.Reset(responsePause)
+		r.paused.Reset(ResponsePause)
 	default:
-		r.paused = time.AfterFunc(responsePause, r.closeWrite)
+		r.paused = time.AfterFunc(ResponsePause, r.closeWrite)
 	}
 	return n, err
 }

@@ -1,4 +1,4 @@
-package health
+package check
 
 import (
 	"errors"
@@ -9,22 +9,25 @@ import (
 	"outrider/sidecar/internal/base/cause"
 )
 
-// failure is an error with a short reason for the operator.
-type failure struct {
-	reason string
-	err    error // nil if the reason says everything
+// Failure is an error with a short reason for the operator.
+type Failure struct {
+	Reason string
+	Err    error // Err is nil if the reason says everything
 }
 
-func (f failure) Error() string { return f.reason }
-func (f failure) Cause() string { return f.reason }
-func (f failure) Unwrap() error { return f.err }
+func (f Failure) Error() string { return f.Reason }
+
+// Cause describes the error for package cause.
+func (f Failure) Cause() string { return f.Reason }
+
+func (f Failure) Unwrap() error { return f.Err }
 
 // withReason adds the short reason to err; nil stays nil.
 func withReason(err error, allowed time.Duration) error {
 	if err == nil {
 		return nil
 	}
-	return failure{cause.Of(err, allowed), err}
+	return Failure{cause.Of(err, allowed), err}
 }
 
 // isTransport reports whether the connection failed, as opposed to an invalid response.
@@ -36,8 +39,8 @@ func isTransport(err error) bool {
 	return ok
 }
 
-// couldNotConnect reports whether a check has failed before it had a connection.
-func couldNotConnect(err error) bool {
+// CouldNotConnect reports whether a check has failed before it had a connection.
+func CouldNotConnect(err error) bool {
 	op, ok := errors.AsType[*net.OpError](err)
 	return ok && op.Op == "dial"
 }

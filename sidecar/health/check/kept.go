@@ -1,4 +1,4 @@
-package health
+package check
 
 import (
 	"context"
@@ -60,9 +60,9 @@ func (k *Kept) ask(ctx context.Context, conn *tls.Conn, addr netaddr.Addr) error
 	case err != nil, status == http.StatusOK:
 		return err
 	case status == http.StatusServiceUnavailable:
-		return failure{reason: "its app is not ready"}
+		return Failure{Reason: "its app is not ready"}
 	}
-	return failure{reason: "status " + strconv.Itoa(status)}
+	return Failure{Reason: "status " + strconv.Itoa(status)}
 }
 
 func (k *Kept) exchange(conn net.Conn, addr netaddr.Addr) (status int, reusable bool, err error) {
