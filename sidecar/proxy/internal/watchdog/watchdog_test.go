@@ -1,4 +1,4 @@
-package proxy
+package watchdog
 
 import (
 	"math/rand/v2"
@@ -14,6 +14,9 @@ import (
 	_ "outrider/integration/testkit/seed"
 	"outrider/sidecar/internal/base/alarm"
 )
+
+// exchange has a size, so that each has an address of its own.
+type exchange struct{ _ int }
 
 // handed counts how a test's exchanges left their tickets.
 type handed struct {
@@ -31,7 +34,7 @@ func TestEachTicketIsWonExactlyOnce(t *testing.T) {
 		lifetime := time.Duration(rapid.IntRange(0, 3).Draw(rt, "lifetime")) * time.Millisecond
 		seed := rapid.Uint64().Draw(rt, "seed")
 
-		g, now, counts := newWatchdog(), new(atomic.Int64), new(handed)
+		g, now, counts := New[exchange](), new(atomic.Int64), new(handed)
 		numbers := make(map[*exchange]int)
 		exchanges := make([]*exchange, tasks*guardRounds)
 		for i := range exchanges {
@@ -60,7 +63,7 @@ func TestEachTicketIsWonExactlyOnce(t *testing.T) {
 				rng := rand.New(rand.NewPCG(seed, uint64(task)))
 				for round := range guardRounds {
 					i := task*guardRounds + round
-					ticket, ok := g.issue(exchanges[i], lifetime)
+					ticket, ok := g.Issue(exchanges[i], lifetime)
 					if !ok {
 						refused.Add(1)
 						counts.left[i].Add(1)
@@ -69,7 +72,7 @@ func TestEachTicketIsWonExactlyOnce(t *testing.T) {
 					for range rng.IntN(200) {
 						_ = now.Load()
 					}
-					if g.redeem(ticket) {
+					if g.Redeem(ticket) {
 						counts.left[i].Add(1)
 					}
 				}
@@ -93,10 +96,10 @@ func TestEachTicketIsWonExactlyOnce(t *testing.T) {
 }
 
 func TestAStuckRouteKeepsItsSlotUntilItReturns(t *testing.T) {
-	g := newWatchdog()
-	tickets := make([]ticket, watchdogSlots)
+	g := New[exchange]()
+	tickets := make([]Ticket[exchange], maxSlots)
 	for i := range tickets {
-		issued, ok := g.issue(new(exchange), time.Duration(i)*time.Hour+time.Minute)
+		issued, ok := g.Issue(new(exchange), time.Duration(i)*time.Hour+time.Minute)
 		if !ok {
 			t.Fatalf("no ticket for exchange %d", i)
 		}
@@ -109,23 +112,23 @@ func TestAStuckRouteKeepsItsSlotUntilItReturns(t *testing.T) {
 	if taken != 10 {
 		t.Errorf("%d tickets were overdue, want 10", taken)
 	}
-	if _, ok := g.issue(new(exchange), 0); ok {
+	if _, ok := g.Issue(new(exchange), 0); ok {
 		t.Error("a ticket was issued while every slot is held")
 	}
-	if g.redeem(tickets[3]) {
+	if g.Redeem(tickets[3]) {
 		t.Error("a ticket that was taken could be handed in")
 	}
-	if _, ok := g.issue(new(exchange), 0); !ok {
+	if _, ok := g.Issue(new(exchange), 0); !ok {
 		t.Error("a Route that returned late still holds its slot")
 	}
-	if !g.redeem(tickets[12]) {
+	if !g.Redeem(tickets[12]) {
 		t.Error("a ticket in time could not be handed in")
 	}
 }
 
 func TestTheWatchdogSleepsBesideRoutesThatAreStuckForEver(t *testing.T) {
-	g := newWatchdog()
-	if _, ok := g.issue(new(exchange), time.Minute); !ok {
+	g := New[exchange]()
+	if _, ok := g.Issue(new(exchange), time.Minute); !ok {
 		t.Fatal("no ticket")
 	}
 	due := g.takeOverdue(0, func(*exchange) { t.Error("taken early") })
@@ -145,8 +148,8 @@ func TestAPauseOfTheProcessLeavesARouteHalfOfItsLimit(t *testing.T) {
 	const limit = 640 * time.Millisecond
 	for pause, want := range map[int64]int64{0: 641, 600: 920, 5000: 5320} {
 		faketime.Test(t, func(t *testing.T) {
-			g, takenAt := newWatchdog(), int64(0)
-			g.issue(new(exchange), limit)
+			g, takenAt := New[exchange](), int64(0)
+			g.Issue(new(exchange), limit)
 			for now := pause; now != alarm.Never; {
 				now = g.takeOverdue(now, func(*exchange) { takenAt = now })
 			}
@@ -160,10 +163,12 @@ func TestAPauseOfTheProcessLeavesARouteHalfOfItsLimit(t *testing.T) {
 func TestAThrottledRouteCanExecuteForHalfOfItsLimit(t *testing.T) {
 	const limit = 640 * time.Millisecond
 	for period, computes := range map[int64]bool{100: false, 1: true} { // with a period of 1 ms, no look is late
-		g, used, taken := newWatchdog(), time.Duration(0), false
+		g, used, taken := New[exchange](), time.Duration(0), false
 		g.cpuTime = func() time.Duration { return used }
-		issued, _ := g.issue(new(exchange), limit)
-		issued.slot.needsCPU.Store(computes)
+		issued, _ := g.Issue(new(exchange), limit)
+		if computes {
+			issued.NeedsCPU()
+		}
 		for now := g.alarm.Now(); !taken && used <= limit; now += period {
 			used += time.Duration(period) * time.Millisecond / 10
 			g.takeOverdue(now, func(*exchange) { taken = true })
