@@ -18,6 +18,7 @@ type process struct {
 	name    string
 	log     string // file with all that it printed
 	command *exec.Cmd
+	started time.Time
 	ended   chan struct{} // closed when it has ended
 }
 
@@ -62,11 +63,12 @@ func start(l launch) (*process, error) {
 	if l.stdin != nil {
 		command.Stdin = l.stdin
 	}
+	started := time.Now()
 	if err := command.Start(); err != nil {
 		removeCgroup()
 		return nil, fmt.Errorf("start %s: %w", l.name, err)
 	}
-	p := &process{name: l.name, log: l.log, command: command, ended: make(chan struct{})}
+	p := &process{name: l.name, log: l.log, command: command, started: started, ended: make(chan struct{})}
 	go func() {
 		defer close(p.ended)
 		defer removeCgroup()

@@ -91,7 +91,7 @@ func scenarios() []scenario {
 		{name: "fresh", title: "A new connection for each request", fresh: true, contenders: withoutFloor(central())},
 	}
 	all = slices.Insert(all, len(all)-2, slices.Concat(multiplexed(), tunnels(), calling(), files(), []scenario{phpScenario()})...)
-	all = slices.Concat(everyday(), scripts(), beside(), all)
+	all = slices.Concat(everyday(), scripts(), []scenario{startScenario()}, beside(), all)
 	for i := range all {
 		all[i].fill()
 	}
