@@ -6,6 +6,8 @@ import (
 	"github.com/dop251/goja/ast"
 	"github.com/dop251/goja/file"
 	"github.com/dop251/goja/token"
+
+	"outrider/scripting/internal/engine/srcfile"
 )
 
 // A script has a checkpoint wherever it can repeat itself or resume after an exception, and after each
@@ -123,6 +125,14 @@ func checkpointFor(e ast.Expression) string {
 		return Joined
 	}
 	return Check
+}
+
+// checked returns the expression that e passes through [Check]; e itself if it is no such call.
+func checked(e ast.Expression) ast.Expression {
+	if c, ok := e.(*ast.CallExpression); ok && srcfile.IsIdentifier(c.Callee, Check) && len(c.ArgumentList) == 1 {
+		return c.ArgumentList[0]
+	}
+	return e
 }
 
 func isAdded(e *ast.CallExpression) bool {
