@@ -22,7 +22,7 @@ func (r *Request) countPasses() error {
 // the app. Its subrequests may go anywhere, because a guard needs them to admit the request.
 func (x *routed) checkRepeatedPass() error {
 	app := x.listener.repeatableCluster()
-	if app == nil || app == x.decision.Cluster || x.policy.Folder != nil || x.client.inMemory || !x.req.PassedBy(x.head, x.settings.Name) {
+	if app == nil || app == x.decision.Cluster || x.staysLocal() || x.client.inMemory || !x.req.PassedBy(x.head, x.settings.Name) {
 		return nil
 	}
 	return loopDetected(x.settings.publicName())

@@ -46,6 +46,16 @@ func AppendStatusLine(dst []byte, status int, reason []byte) []byte {
 	return append(dst, "\r\n"...)
 }
 
+// AppendBody appends a piece of body, as a chunk if the framing is chunked.
+func AppendBody(dst, data []byte, kind Kind) []byte {
+	if kind != Chunked {
+		return append(dst, data...)
+	}
+	dst = AppendChunkSize(dst, len(data))
+	dst = append(dst, data...)
+	return append(dst, "\r\n"...)
+}
+
 // AppendChunkSize appends the line before n bytes of chunk data. 0 starts the trailer
 // section: there is no empty chunk.
 func AppendChunkSize(dst []byte, n int) []byte {

@@ -228,6 +228,19 @@ func HopByHop(name string) bool {
 	return len(name) >= 6 && EqualFold([]byte(name[:6]), "proxy-")
 }
 
+// DropsResponseField reports whether a proxy drops a field of a response, or writes it anew. nominated says that
+// the Connection field names it.
+func DropsResponseField(id FieldID, nominated bool) bool {
+	switch id {
+	case Connection, ContentLength, HTTP2Settings, KeepAlive, ProxyConnection,
+		TE, Trailer, TransferEncoding, Upgrade, XOutriderHandedBack:
+		return true
+	case Date:
+		return false
+	}
+	return nominated
+}
+
 // AllowedInTrailer reports whether a field may be sent in a trailer section. Fields for
 // framing, routing, authentication and content processing may not (RFC 9110, 6.5.1).
 func AllowedInTrailer(name []byte) bool {
