@@ -144,6 +144,23 @@ func TestAvoidingObjectsChangesNoBehaviour(t *testing.T) {
 	}
 }
 
+func TestAScriptGetsRealObjectsWhereverItCanLookAtThem(t *testing.T) {
+	const helpers = "const to = (cluster) => ({ cluster }), maybe = (x) => { if (x) throw x; if (x === 0) return { cluster: 'two' } }; "
+	for _, body := range []string{
+		"try { return { cluster: 'one' } } finally { a: try { return { cluster: 'two' } } finally { break a } }",
+		"try { return maybe('thrown') } catch { const d = to('one'); return d.cluster }",
+		"return maybe() ?? to('one').cluster",
+		"return to(to('one').cluster)",
+		"const url = new URL(req.url), o = { url }; Object.freeze(o.url); return 'one'",
+		"const { searchParams } = new URL('https://a.example/?one'); return [...searchParams.keys()]",
+		"const url = new URL(req.url); return (() => Object.freeze(url))() && 'one'",
+	} {
+		if d := load(t, helpers+"function route(req) { "+body+" }").Route(get("/")); d.Cluster != "one" || d.Err != nil {
+			t.Errorf("%s: decision %+v", body, d)
+		}
+	}
+}
+
 func TestObjectsThatTheScriptNeverSeesAreNotBuilt(t *testing.T) {
 	const helper = "const edit = () => (" + headerEdits + "); const chosen = (x) => x ? edit() : { cluster: 'two' }; "
 	for code, most := range map[string]float64{ // the race detector adds up to four
