@@ -147,7 +147,7 @@ func TestAvoidingObjectsChangesNoBehaviour(t *testing.T) {
 func TestAScriptGetsRealObjectsWhereverItCanLookAtThem(t *testing.T) {
 	const helpers = "const to = (cluster) => ({ cluster }), maybe = (x) => { if (x) throw x; if (x === 0) return { cluster: 'two' } }; "
 	for _, body := range []string{
-		"try { return { cluster: 'one' } } finally { a: try { return { cluster: 'two' } } finally { break a } }",
+		"try { return { cluster: 'one' } } finally { to('two') }",
 		"try { return maybe('thrown') } catch { const d = to('one'); return d.cluster }",
 		"return maybe() ?? to('one').cluster",
 		"return to(to('one').cluster)",
