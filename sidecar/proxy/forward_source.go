@@ -31,7 +31,7 @@ type source interface {
 	fault(x *forwarding, err error) *Fault
 }
 
-// description is what a source knows of its response beyond the head. It is zero for a backend's response.
+// description holds what a source knows of its response beyond the head. It is zero for a backend's response.
 type description struct {
 	whole       compress.Whole // whole is the representation for which a 304 stands, if that is known.
 	allFields   bool           // A 304 has all fields of the response that a cache has stored.
