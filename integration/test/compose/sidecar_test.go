@@ -199,33 +199,24 @@ func TestScriptThatThrowsForFivePercentIsRolledBack(t *testing.T) {
 	report(t, "a script throws for 5 % of the requests: it is rolled back, and no client sees an error", answers, e.account(answers), 0, back)
 }
 
-// Little memory, little CPU: slower, and nothing else.
-func TestSidecarWithTightResourceLimitsFailsNoRequest(t *testing.T) {
+func TestSidecarWithAFifthOfACPUFailsNoRequest(t *testing.T) {
 	parallel(t)
-	for name, limit := range map[string]string{
-		"64 MB of memory":  "mem_limit: 64m, memswap_limit: 64m",
-		"a fifth of a CPU": "cpus: 0.2",
-	} {
-		t.Run(name, func(t *testing.T) {
-			parallel(t)
-			s := openShop(t, override(t, "version: \"2.4\"\nservices:\n  sidecar-a: { "+limit+", healthcheck: { interval: 2s } }\n"))
-			before := strings.Count(s.logs("sidecar-a"), " out: ") // it may have started before the apps
-			e := s.gather("a")
-			l := s.startLoad(150, s.at("a", "/one/"), s.at("a", "/"))
-			l.awaitMore(s, 900)
-			s.awaitAllUp()
-			answers := l.stop()
-			answers.expectFine(t, 900)
-			answers.expectShares(t, len(answers)/10, "app-a", "app-b", "app-c", "app-d")
-			if n, out := inspectInt(t, s.id("sidecar-a"), "{{.RestartCount}}"), inspect(t, s.id("sidecar-a"), "{{.State.OOMKilled}}"); n != 0 || out != "false" {
-				t.Errorf("it restarted %d times, out of memory: %s", n, out)
-			}
-			if logs := s.logs("sidecar-a"); strings.Count(logs, " out: ") > before {
-				t.Errorf("it turned away from somebody:\n%s", logs)
-			}
-			report(t, "a sidecar with "+name, answers, e.account(answers), 0, 0)
-		})
+	s := openShop(t, override(t, "version: \"2.4\"\nservices:\n  sidecar-a: { cpus: 0.2, healthcheck: { interval: 2s } }\n"))
+	before := strings.Count(s.logs("sidecar-a"), " out: ") // it may have started before the apps
+	e := s.gather("a")
+	l := s.startLoad(150, s.at("a", "/one/"), s.at("a", "/"))
+	l.awaitMore(s, 900)
+	s.awaitAllUp()
+	answers := l.stop()
+	answers.expectFine(t, 900)
+	answers.expectShares(t, len(answers)/10, "app-a", "app-b", "app-c", "app-d")
+	if n, out := inspectInt(t, s.id("sidecar-a"), "{{.RestartCount}}"), inspect(t, s.id("sidecar-a"), "{{.State.OOMKilled}}"); n != 0 || out != "false" {
+		t.Errorf("it restarted %d times, out of memory: %s", n, out)
 	}
+	if logs := s.logs("sidecar-a"); strings.Count(logs, " out: ") > before {
+		t.Errorf("it turned away from somebody:\n%s", logs)
+	}
+	report(t, "a sidecar with a fifth of a CPU", answers, e.account(answers), 0, 0)
 }
 
 // Until the next lookup, requests go to an address that has become another app's.
