@@ -43,30 +43,36 @@ func TestGrowingChatIsRefusedBeforeAPage(t *testing.T) {
 }
 
 func TestThrongsThatAllReconnectKeepTheLimit(t *testing.T) {
-	for url, n := range map[string]int{plainURL: 3000, tcpURL: 3300} {
-		t.Run(fmt.Sprint(n), func(t *testing.T) {
-			s := startSidecar(t, setup{url: url})
-			old := newThrong(t, s, webSocket)
-			for range n / 100 {
-				old.join(100).Wait()
-			}
-			old.expectAdmitted(n, n)
-			for _, drop := range []func(){
-				func() { old.leave() },
-				func() { old.reset() },
-				s.backend.dropWebSockets,
-			} {
-				again := newThrong(t, s, webSocket)
-				again.surge(n, drop)
-				t.Logf("%d are back at once", again.admitted.Load())
-				for try := 0; try < 3 && int(again.admitted.Load()) < n; try++ {
-					again.stay(time.Second)
-					again.join(n - int(again.admitted.Load())).Wait()
-				}
-				again.expectAdmitted(n, n)
-				old = again
-			}
-		})
+	t.Run("HTTP", func(t *testing.T) { reconnectAfter(t, plainURL, (*throng).leave, (*throng).drop) })
+	t.Run("TCP", func(t *testing.T) { reconnectAfter(t, tcpURL, (*throng).reset) })
+}
+
+// TestCapacityForReconnects tries each end of the connections with each listener. make capacity runs it.
+func TestCapacityForReconnects(t *testing.T) {
+	for name, url := range map[string]string{"HTTP": plainURL, "TCP": tcpURL} {
+		t.Run(name, func(t *testing.T) { reconnectAfter(t, url, (*throng).leave, (*throng).reset, (*throng).drop) })
+	}
+}
+
+// reconnectAfter fills a sidecar with WebSockets, and expects that all are back after each end of their connections.
+func reconnectAfter(t *testing.T, url string, ends ...func(*throng)) {
+	n := map[string]int{plainURL: 3000, tcpURL: 3300}[url]
+	s := startSidecar(t, setup{url: url})
+	old := newThrong(t, s, webSocket)
+	for range n / 100 {
+		old.join(100).Wait()
+	}
+	old.expectAdmitted(n, n)
+	for _, end := range ends {
+		again := newThrong(t, s, webSocket)
+		again.surge(n, func() { end(old) })
+		t.Logf("%d are back at once", again.admitted.Load())
+		for try := 0; try < 3 && int(again.admitted.Load()) < n; try++ {
+			again.stay(time.Second)
+			again.join(n - int(again.admitted.Load())).Wait()
+		}
+		again.expectAdmitted(n, n)
+		old = again
 	}
 }
 
@@ -180,6 +186,9 @@ func (c *throng) reset() {
 	}
 	c.leave()
 }
+
+// drop lets the backend close the connections.
+func (c *throng) drop() { c.sidecar.backend.dropWebSockets() }
 
 // connect returns no body if the client is refused.
 func (c *throng) connect() (conn net.Conn, body io.Reader) {

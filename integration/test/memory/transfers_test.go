@@ -16,16 +16,9 @@ import (
 const video = 3_000_000
 
 func TestSlowTransfersKeepTheLimit(t *testing.T) {
-	for _, c := range []struct {
-		name string
-		setup
-		crowd
-	}{
-		{"downloads", setup{}, crowd{size: 100, atOnce: 30}},
+	tryCrowds(t, []crowdCase{
 		{"paused downloads", setup{}, crowd{size: 100, atOnce: 30, pauseAfter: video}},
-		{"uploads", setup{}, crowd{size: 100, atOnce: 30, uploads: true}},
 		{"distant uploads", setup{}, crowd{size: 100, uploads: true, from: distant, pauseAfter: 500_000}},
-		{"256 MiB", setup{limit: 256}, crowd{size: 300, atOnce: 30}},
 		{"TLS clients", setup{url: tlsURL}, crowd{size: 30}},
 		{"TLS backend", setup{cluster: tlsBackend}, crowd{size: 30}},
 		{"HTTP2 backend", setup{cluster: http2Backend}, crowd{size: 30, atOnce: 30}},
@@ -33,7 +26,26 @@ func TestSlowTransfersKeepTheLimit(t *testing.T) {
 		{"folder", setup{cluster: folder}, crowd{size: 30, atOnce: 30}},
 		{"buffered responses", setup{cluster: buffered}, crowd{size: 30, atOnce: 30}},
 		{"TCP listener", setup{url: tcpURL}, crowd{size: 30, atOnce: 30}},
-	} {
+	})
+}
+
+// TestCapacityForSlowTransfers repeats those loads with larger crowds. make capacity runs it.
+func TestCapacityForSlowTransfers(t *testing.T) {
+	tryCrowds(t, []crowdCase{
+		{"downloads", setup{}, crowd{size: 100, atOnce: 30}},
+		{"uploads", setup{}, crowd{size: 100, atOnce: 30, uploads: true}},
+		{"256 MiB", setup{limit: 256}, crowd{size: 300, atOnce: 30}},
+	})
+}
+
+type crowdCase struct {
+	name string
+	setup
+	crowd
+}
+
+func tryCrowds(t *testing.T, cases []crowdCase) {
+	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			s := startSidecar(t, c.setup)
 			s.serveBystander(t)
