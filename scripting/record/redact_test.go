@@ -156,7 +156,11 @@ func TestARuleIsMaskedAlsoAfterAResponse(t *testing.T) {
 			t.Errorf("%d: %q is shown as %q", status, next.Rule, next.MaskedRule)
 		}
 	}
+}
+
+func TestMaskingARuleWithoutCredentialsAllocatesNothing(t *testing.T) {
+	mask, n := record.NewSecrets(map[string]string{"TOKEN": "madeup"}, nil).Mask(), &scripting.Inputs{Headers: []input.NamedValue{{Name: "X-A", Value: "beta"}}}
 	if allocations := testing.AllocsPerRun(1000, func() { mask(n, scripting.Decision{Rule: "tenant beta"}) }); allocations != 0 {
-		t.Errorf("%v allocations for a rule without credentials", allocations)
+		t.Errorf("%v allocations", allocations)
 	}
 }
