@@ -71,7 +71,8 @@ func TestAPublishedCopyCanBeInstalledFromItsRepository(t *testing.T) {
 	programs, modules := t.TempDir(), t.TempDir()
 	install := exec.Command("go", "install", path+"/sidecar/outrider@latest")
 	install.Dir = programs
-	install.Env = append(os.Environ(), "GOBIN="+programs, "GOMODCACHE="+modules, "GOFLAGS=-trimpath -modcacherw", "CGO_ENABLED=0",
+	install.Env = append(os.Environ(), "GOBIN="+programs, "GOMODCACHE="+modules, "CGO_ENABLED=0",
+		"GOFLAGS=-trimpath -modcacherw '-gcflags=all=-dwarf=false -l' -gcflags=std=", "GOGC=400", // only to compile faster
 		"GOPROXY=file://"+shell(t, "", nil, "go", "env", "GOMODCACHE")+"/cache/download,direct", "GOSUMDB=off",
 		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url."+published+".insteadOf", "GIT_CONFIG_VALUE_0=https://"+path)
 	install.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
