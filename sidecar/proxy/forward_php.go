@@ -10,13 +10,15 @@ import (
 	"outrider/sidecar/internal/wire/stream"
 )
 
-// phpTraits are those of an attempt that runs a program.
-var phpTraits = traits{
-	singleUse:          true, // an idle connection would occupy a worker
-	needsWholeBody:     true, // a request that waits for a worker runs after a reset too
-	translated:         true,
-	resetsAfterReading: true, // PHP-FPM runs a script before it reads the last record
-	seesVisitor:        true, // as REMOTE_ADDR
+// phpTraits returns the traits of an attempt that runs a program.
+func phpTraits() traits {
+	return traits{
+		singleUse:          true, // an idle connection would occupy a worker
+		needsWholeBody:     true, // a request that waits for a worker runs after a reset too
+		translated:         true,
+		resetsAfterReading: true, // PHP-FPM runs a script before it reads the last record
+		seesVisitor:        true, // as REMOTE_ADDR
+	}
 }
 
 // prepareProgram chooses the program, and collects its body, since PHP takes a part of one for all of it. A
@@ -45,7 +47,7 @@ func (x *forwarding) chooseProgram() error {
 	if file != nil {
 		x.found = &folderSource{dir: x.policy.PHP.Dir(), response: file}
 	} else {
-		x.traits = phpTraits
+		x.traits = phpTraits()
 	}
 	return nil
 }
