@@ -68,7 +68,7 @@ func (b *bench) timeStart(ctx context.Context, e entry) (took time.Duration, err
 }
 
 func timeResponse(c net.Conn, p *proxy) (time.Duration, error) {
-	defer c.Close()
 	err := errors.Join(c.SetDeadline(time.Now().Add(patience)), askOnce(c, p.address))
-	return time.Since(p.started), err
+	took := time.Since(p.started)
+	return took, errors.Join(err, c.Close())
 }

@@ -41,5 +41,14 @@ func SetLimit(log logrus.FieldLogger, withApp bool) (own, total int64) {
 	return cmp.Or(available, int64(machine)), cmp.Or(limit, int64(machine))
 }
 
+// DelayFirstCollection moves the first collection from a heap of 4 MiB to one of 16 MiB, which an ordinary start does
+// not reach. The limit of [SetLimit] still applies, and GOGC in the environment takes precedence.
+func DelayFirstCollection() {
+	if os.Getenv("GOGC") == "" {
+		usual := debug.SetGCPercent(400)
+		afterCollection(func() { debug.SetGCPercent(usual) })
+	}
+}
+
 // ShareBesideApp returns the part of a memory limit for a sidecar that shares it with the app.
 func ShareBesideApp(limit int64) int64 { return min(max(limit/8, 32<<20), limit) }
