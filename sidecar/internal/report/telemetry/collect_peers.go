@@ -12,7 +12,7 @@ type Peers struct {
 
 //nolint:gochecknoglobals // immutable
 var (
-	members    = describe("gossip_members", "Live peers, by whether they are draining.", "state")
+	members    = describe("gossip_members", "Live peers by state: serving or draining.", "state")
 	scripts    = describe("gossip_script_versions", "Number of different script versions among this sidecar and its peers.")
 	rejected   = describe("gossip_rejected_total", "Rejected messages and claims from the network, by reason.", "reason")
 	onlyTCP    = describe("gossip_tcp_pings_total", "Pings to peers that succeeded only over TCP, because UDP is blocked.")
