@@ -60,7 +60,7 @@ func TestThePortOfATokenFileWithoutALockIsNotListed(t *testing.T) {
 	if all := PublishedAddresses(); slices.Contains(all, tokenAddress) {
 		t.Errorf("the addresses are %v", all)
 	}
-	expectPublished(t, "left") // sidecars of earlier releases hold no lock
+	expectPublished(t, "left") // a token without a lock may belong to a running sidecar
 }
 
 func TestASidecarLeavesTheTokenOfItsSuccessor(t *testing.T) {

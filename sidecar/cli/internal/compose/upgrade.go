@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// This file keeps the configurations that init wrote in earlier releases working.
+// This file keeps the configurations working that expect the gossip key in /run/outrider.
 
 // formerKeyFolder is the folder of the gossip key in those configurations.
 const formerKeyFolder = "/run/outrider"

@@ -9,9 +9,9 @@ import (
 	"outrider/sidecar/internal/host/watch"
 )
 
-// This file recognises the scripts that init wrote in earlier releases, so that it can replace unedited ones.
+// This file recognises the superseded forms of the starter scripts, so that init can replace unedited ones.
 
-// wroteEarlier reports whether a file is an unedited script or test of this kind that has changed since its release.
+// wroteEarlier reports whether a file is an unedited script or test of this kind, in a superseded form.
 func (k scriptKind) wroteEarlier(file string) bool {
 	earlier := map[scriptKind][]string{
 		scriptForAll:     {"33e718b2dee86722"},
@@ -23,7 +23,7 @@ func (k scriptKind) wroteEarlier(file string) bool {
 }
 
 // fingerprint identifies the text of a starter file. It ignores line endings, which git may convert, and the
-// link to the schema, which not all releases have written.
+// link to the schema, which some forms lack.
 func fingerprint(text []byte) string {
 	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
 	text = bytes.TrimPrefix(text, []byte("# yaml-language-server: $schema=tests.schema.json\n"))

@@ -100,7 +100,7 @@ func TestAnExportAnswersWithItsBestEntry(t *testing.T) {
 	}
 }
 
-// The first release with cassettes has recorded the file, and gives these answers.
+// The file is a real recording in version 1 of the format, and these were its answers then.
 func TestVersion1PlaysAsBeforeAlsoAfterARewrite(t *testing.T) {
 	text, err := os.ReadFile("testdata/version1.har")
 	if err != nil {

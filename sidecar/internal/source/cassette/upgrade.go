@@ -10,7 +10,7 @@ import (
 	"outrider/sidecar/internal/source/cassette/redact"
 )
 
-// This file has the rules by which the entries of earlier releases still play. They are never converted,
+// This file has the rules by which the entries of versions 1 and 2 still play. They are never converted,
 // because the credentials that their placeholders stand for are gone. redact/upgrade.go knows those placeholders.
 
 // isOlder reports whether an entry is one of an earlier version, a stub or an export. It is compared by the
@@ -63,12 +63,12 @@ func (e *entry) hasVersion1Body(r *Response) bool {
 	return len(replaced) > 0
 }
 
-// hasOverlookedKey reports whether the recorded request q has a kind of key that its release did not replace.
+// hasOverlookedKey reports whether the recorded request q has a kind of key that was recorded without a placeholder.
 func (e *entry) hasOverlookedKey(q *question) bool {
 	return e.numbered && len(q.masked.Placeholders) == 0 && len(q.masked.Real()) > 0
 }
 
-// undecodedQuestion returns a request as the releases that did not decode base64 have recorded it.
+// undecodedQuestion returns a request as an entry has it whose base64 was not decoded.
 func (r *rules) undecodedQuestion(l *lookup) *question {
 	if !l.asRecorded().masked.Overwritten {
 		return l.asRecorded()
@@ -77,7 +77,7 @@ func (r *rules) undecodedQuestion(l *lookup) *question {
 }
 
 // answersAnyVariant reports whether the entry answers requests of another variant if there is no better one.
-// Entries without _varies do: those of earlier releases, exports, and those whose variant does not matter.
+// Entries without _varies do: those of older versions of the format, exports, and those whose variant does not matter.
 func (e *entry) answersAnyVariant() bool { return !e.varies }
 
 // sentBody returns the compressed copy of a body that versions 1 and 2 have stored beside its text. It returns

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// released returns the exchanges that the earlier releases have recorded in testdata. The first release has
-// no cassettes. The body of each response is its name.
+// released returns the exchanges that the cassettes of versions 1 and 2 in testdata have.
+// The body of each response is its name.
 func released() map[string]*Request {
 	const multipart = "--b\r\nContent-Disposition: form-data; name=\"password\"\r\n\r\npa55word\r\n--b--\r\n"
 	return map[string]*Request{
@@ -58,7 +58,7 @@ func TestCassettesOfEarlierReleasesPlayAndCanBeRecordedAgain(t *testing.T) {
 	}
 }
 
-// withUnrecognizedSecrets returns the exchanges in testdata/95514ae.har. That release has kept their secrets,
+// withUnrecognizedSecrets returns the exchanges in testdata/95514ae.har. Its entries have kept their secrets,
 // or a part of them.
 func withUnrecognizedSecrets() map[string]*Request {
 	filling := strings.Repeat("MadeUp7", 4)

@@ -2,7 +2,7 @@ package redact
 
 import "strings"
 
-// This file knows how earlier releases have replaced credentials, so that their cassettes still play.
+// This file knows how versions 1 and 2 of the format have replaced credentials, so that their entries still play.
 
 // Version 1 of the format has replaced each character of a credential by x, or by 1 in a number.
 // From this length on, a run of x stands for a credential wherever it occurs.
@@ -39,10 +39,10 @@ func SplitVersion1(text string) (around []string, lengths []int) {
 	}
 }
 
-// ReplaceOutsideBase64 is Replace for a lookup among the entries of releases that did not decode base64.
+// ReplaceOutsideBase64 is Replace for a lookup among the entries whose base64 was not decoded.
 func (v *Vault) ReplaceOutsideBase64(n Names) Filter {
 	return Filter{names: n, by: numberer{vault: v, names: n}}
 }
 
-// partlyReplacedToken begins a token of a GitHub app in which an earlier release has kept the rest of the JWT.
+// partlyReplacedToken begins a token of a GitHub app whose entry has kept the rest of the JWT.
 const partlyReplacedToken = "ghs_" + Wildcard
