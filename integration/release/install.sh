@@ -51,7 +51,7 @@ put 755 "$root/bin/outrider" <"$program"
 "$here" man | put 644 "$root/share/man/man1/outrider.1"
 # The paths stay as in the source, so that links work.
 copy . share/doc/outrider CHANGELOG.md LICENSE THIRD_PARTY_NOTICES docs scripts/examples
-copy integration/deploy share/outrider helm kubernetes kubernetes-services monitoring
+copy integration/deploy share/outrider helm kubernetes kubernetes-services monitoring systemd/compose.service
 copy integration/examples share/outrider/app-tests go node python workflow.yml
 "$here" completion bash | put 644 "$root/share/bash-completion/completions/outrider"
 "$here" completion zsh | put 644 "$root/share/zsh/site-functions/_outrider"

@@ -1,7 +1,14 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 
-# shop calls orders, which calls stock.
+# shop calls orders, which calls stock. To add a service:
+#
+# 1. Copy the folder orders, and replace the name in both files. If you bring your own Deployment, copy
+#    into it the volume config, the app's preStop sleep and the grace period that allows for it, and, if the
+#    app calls others, hostAliases and sysctls.
+# 2. List its Deployment, ConfigMap and image in this file.
+# 3. Choose a loopback address for it. In each caller, write that into both service.calls and hostAliases.
+#    A change of hostAliases replaces the caller's pods.
 resources: [gossip.yaml, shop/deployment.yaml, shop/service.yaml, orders/deployment.yaml, stock/deployment.yaml]
 
 # Adds the sidecar to each Deployment.

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestTheRecipeForDownloadsServesOnlyWhatTheAppNames(t *testing.T) {
+func TestTheExampleForDownloadsServesOnlyWhatTheAppNames(t *testing.T) {
 	t.Parallel()
 	const disposition = `attachment; filename="für.pdf"`
 	var asked atomic.Int32
@@ -28,7 +28,9 @@ func TestTheRecipeForDownloadsServesOnlyWhatTheAppNames(t *testing.T) {
 		}
 	}))
 	t.Cleanup(app.Close)
-	s := newSite(t, recipe(t, "downloads"), "127.0.0.1:3000", app.Listener.Addr().String())
+	s := newSite(t, page{})
+	s.put("route.ts", read(t, "scripts/examples/downloads.ts"))
+	s.put("outrider.yaml", "script: { file: route.ts }\nclusters: { one: { backends: ['"+app.Listener.Addr().String()+"'] }, two: { folder: protected } }\n")
 	run(t, s.folder, nil, "mkdir", "protected")
 	s.put("protected/für ann.pdf", "12345")
 	origin, ann := s.startOnFreePort(), headers{"Cookie": "user=ann"}
@@ -59,7 +61,7 @@ func TestTheRecipeForDownloadsServesOnlyWhatTheAppNames(t *testing.T) {
 	for _, up := range []string{"/../", "/%2e%2E/", "%2F..%2F", "//.%2e//", "/%252e%252e/", `/..\`} {
 		want(link("/protected/bob"+up+"~ann/%252e"), ann, 404, headers{"Content-Disposition": ""})
 	}
-	want(link("/protected/../route.js"), ann, 404, nil)
+	want(link("/protected/../route.ts"), ann, 404, nil)
 	want(link("/elsewhere/a.pdf"), ann, 502, nil)
 	want(link(""), ann, 502, nil)
 	want(link(file)+"&sized", ann, 200, headers{"Content-Length": "5"})

@@ -57,10 +57,6 @@ func profiles() map[string]profile {
 		"docs/recipes/basic-auth.md: Basic authentication": {
 			admitted: withHeader("GET /", "Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte("admin:"+secret))), identity: user,
 		},
-		"docs/recipes/downloads.md: Downloads with X-Accel-Redirect": {
-			admitted: withHeader("GET /download/7", "Cookie", "session=ann"),
-			consent:  reply{header: http.Header{"X-Accel-Redirect": {"/protected/report.pdf"}}},
-		},
 		"docs/recipes/workers.md: Coming from Workers": {admitted: withToken},
 
 		"integration/deploy/kubernetes-services/stock/route.js": {admitted: cases.RequestSpec{Line: "GET /", Peer: "orders"}, exempt: byPeer},
@@ -78,6 +74,10 @@ func profiles() map[string]profile {
 			admitted: withHeader("GET /", "Cookie", "session=ann"), login: "two",
 			identity: []string{"X-Auth-Request-User", "X-Auth-Request-Email", "X-Auth-Request-Groups"},
 			consent:  reply{status: http.StatusAccepted, header: http.Header{"X-Auth-Request-User": {"ann"}}},
+		},
+		"scripts/examples/downloads.ts": {
+			admitted: withHeader("GET /download/7", "Cookie", "session=ann"),
+			consent:  reply{header: http.Header{"X-Accel-Redirect": {"/protected/report.pdf"}}},
 		},
 		"scripts/examples/guard.js":       {admitted: cases.RequestSpec{Line: "GET /admin", IP: "203.0.113.7"}},
 		"scripts/examples/maintenance.js": {admitted: cases.RequestSpec{Line: "GET /shop", IP: "192.0.2.10"}},

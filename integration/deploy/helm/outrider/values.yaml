@@ -1,5 +1,5 @@
-# Set these in your chart's values, under the key outrider. The manual explains them in
-# docs/reference/helm.md.
+# Set these in your chart's values, under the key outrider. values.schema.json describes them, and
+# docs/guides/kubernetes.md in the manual shows how to use the chart.
 
 image: ""
 secretName: outrider

@@ -53,7 +53,7 @@ function noteOwnProxy(address, path) {
  */
 function noteProxyVariable(target) {
   const name = variableNaming(target);
-  if (name) report(bypassTo(target), `the app has named that proxy in ${name}; remove it there, and give it to the sidecar (docs/reference/outbound.md#a-parent-proxy)`, 'through');
+  if (name) report(bypassTo(target), `the app has named that proxy in ${name}; remove it there, and give it to the sidecar (docs/guides/outbound.md#a-parent-proxy)`, 'through');
 }
 
 /**

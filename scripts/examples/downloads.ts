@@ -1,22 +1,14 @@
-# Downloads with X-Accel-Redirect
-
-Some apps check who may download a file, and leave the sending to nginx, so that a slow client occupies none of their workers. They respond with a header such as `X-Accel-Redirect: /protected/report.pdf`, which names an `internal` location.
-
-Outrider does not act on that header by itself, but a script can. For each GET or HEAD below `/download/`, this one asks the app once, and then serves the file from a [folder](../guides/files.md). No other rule names that folder, so clients cannot reach it without the app.
-
-```yaml
-# outrider.yaml
-script: { file: route.js }
-default_cluster: web
-clusters:
-  web: { backends: ["127.0.0.1:3000"] }
-  protected: { folder: protected }
-```
-
-```js
-// route.js
+// Downloads with X-Accel-Redirect. Cluster one, the app, checks who may download a file, and names it in a header
+// such as `X-Accel-Redirect: /protected/report.pdf`. Cluster two, which is `{ folder: protected }`, then sends it, so
+// a slow client occupies no worker of the app. No other rule may name that folder, or clients could skip the app.
+//
+// A script cannot pass on the body of the app's response, so keep ordinary pages out of /download/. Forwarding
+// them after asking would make the app run twice, and use up a link that is valid only once. A POST goes straight
+// to the app and gets no file, so let a form redirect to its download.
 const INTERNAL = '/protected';
+// No CDN may give a file to another user.
 const PRIVATE = { append: { 'Cache-Control': 'private' } };
+// The client gets the app's cookies and these headers. Add any others that you need, such as those of CORS.
 const FILE_HEADERS = ['Content-Type', 'Content-Disposition', 'Cache-Control', 'Expires'];
 const OTHER_HEADERS = [
   'Location', 'WWW-Authenticate', 'Retry-After', 'Vary', 'X-Robots-Tag',
@@ -25,7 +17,7 @@ const OTHER_HEADERS = [
 ];
 
 // Apps escape more or less of a path, and a folder accepts only one spelling. It refuses '..', so never resolve that.
-const normalize = (path) => encodeURI(path)
+const normalize = (path: string) => encodeURI(path)
   .replace(/%25([0-9a-f]{2})/gi, '%$1')
   .replace(/#/g, '%23')
   .replace(/%[2-7][0-9a-f]/gi, (code) => (/[\w./~-]/.test(decodeURIComponent(code)) ? decodeURIComponent(code) : code))
@@ -33,11 +25,11 @@ const normalize = (path) => encodeURI(path)
 
 export default defineRoute((req, ctx) => {
   const reads = req.method === 'GET' || req.method === 'HEAD';
-  if (!reads || !req.cleanPath.startsWith('/download/')) return 'web';
+  if (!reads || !req.cleanPath.startsWith('/download/')) return 'one';
 
   const pathAndQuery = req.url.slice(req.url.indexOf('/', 'https://'.length));
-  const reply = ctx.ask('web', { method: req.method, path: pathAndQuery, headers: { ...req.headers } });
-  const copy = (names) => Object.fromEntries(
+  const reply = ctx.ask('one', { method: req.method, path: pathAndQuery, headers: { ...req.headers } });
+  const copy = (names: string[]) => Object.fromEntries(
     names.filter((name) => reply.headers.has(name)).map((name) => [name, reply.headers.get(name)]),
   );
   const headers = { ...copy(OTHER_HEADERS), 'Set-Cookie': reply.headers.getSetCookie() };
@@ -50,7 +42,7 @@ export default defineRoute((req, ctx) => {
     return { respond: { status: 502, headers, body: 'The app has named no file to download.\n' } };
   }
   return {
-    cluster: 'protected',
+    cluster: 'two',
     path: file.slice(INTERNAL.length),
     responseHeaders: headers,
     responseEdits: [
@@ -59,10 +51,3 @@ export default defineRoute((req, ctx) => {
     ],
   };
 });
-```
-
-The client gets the app's cookies and the headers in the two lists, so add any others that you need, such as those of CORS. The script adds `private` to the app's `Cache-Control`, so that no CDN gives the file to another user. The folder handles ranges, which lets clients resume a download.
-
-A script cannot pass on the body of the app's response. A refusal or a redirect to the login therefore arrives without its page, and a success without `X-Accel-Redirect` becomes 502. So keep ordinary pages out of `/download/`. Forwarding such a request after asking would make the app run it twice, and use up a link that is valid only once.
-
-A POST goes straight to the app, and gets no file. So let a form redirect to its download.
