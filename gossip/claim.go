@@ -1,11 +1,3 @@
-// Package gossip replicates small claims among sidecars, such as "this backend is down
-// here". It knows nothing about backends and decides nothing: it hands the claims of
-// peers to a Receiver, which makes its own checks.
-//
-// A claim is a register that only its observer writes. Of two claims by one observer
-// about one key, the one with the higher Seq wins, in whatever order and however often
-// they arrive. No wall clocks are compared: a claim travels with its age, and is
-// dropped when that exceeds the TTL.
 package gossip
 
 import (

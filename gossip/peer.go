@@ -77,7 +77,7 @@ type Peer struct {
 const (
 	flagsAt      = 9
 	flagDraining = 1
-	flagFarewell = 2 // always set: without it, release 1.9 does not wait for the sidecar's [farewell]
+	flagFarewell = 2 // always set, because some peers wait for the sidecar's [farewell] only if they see it
 )
 
 // metadata describes a member; memberlist replicates it.

@@ -7,6 +7,9 @@ import "cmp"
 // A reading in which both code and data have changed begins a new generation, since the data may have a new meaning.
 // Every version has the generation of its data. Reloads and rollbacks combine code and data that were not in the
 // files together only within one generation.
+//
+// Readings also count while a version waits for its turn, but not while the data file is missing. The configuration
+// belongs to no generation, and is never rolled back.
 type save struct {
 	Code       string `json:"code"` // hash; of the sources if they cannot be bundled
 	Data       string `json:"data"` // hash

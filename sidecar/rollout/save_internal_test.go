@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// The state of an older release has no last save.
+// A stored state may lack the last save.
 func TestFirstSaveIsComparedWithTheActiveVersion(t *testing.T) {
 	h := history{newRetained(snapshot{Code: []byte("old"), Data: []byte("old"), Generation: 3})}
 	for code, want := range map[string]int{"old": 3, "new": 4} {

@@ -90,7 +90,7 @@ func TestUnchangedSidecarContinuesWithItsVersion(t *testing.T) {
 	for name, steps := range unchanged() {
 		serves := steps[len(steps)-1]
 		stories[name] = slices.Concat(steps, []step{starts(""), serves, starts(""), serves})
-		stories[name+", across the upgrade"] = slices.Concat(steps, []step{asRelease19, starts(""), serves, starts(""), serves})
+		stories[name+", across the upgrade"] = slices.Concat(steps, []step{withoutVerdict, starts(""), serves, starts(""), serves})
 	}
 	play(t, stories)
 }
@@ -102,9 +102,9 @@ func TestStoredVersionReplacesCodeThatWasAlreadyRefused(t *testing.T) {
 		"a new password, twice": refused(
 			listing("KEY=k2", ""), starts(""), listing("KEY=k3", ""), starts(""),
 			gets("/admin", "k1", "401"), gets("/admin", "k3", "one"), reportsFault(failsTest)),
-		"an upgrade, and then a new password": refused(asRelease19, starts(""), listing("KEY=k2", ""), starts(""), gets("/admin", "k2", "one")),
+		"an upgrade, and then a new password": refused(withoutVerdict, starts(""), listing("KEY=k2", ""), starts(""), gets("/admin", "k2", "one")),
 		"not with another variable":           refused(listing("KEY=k1", "NEW=1"), starts(failsTest)),
-		"not with one at the upgrade":         refused(asRelease19, listing("KEY=k1", "NEW=1"), starts(failsTest)),
+		"not with one at the upgrade":         refused(withoutVerdict, listing("KEY=k1", "NEW=1"), starts(failsTest)),
 		"not with other code":                 refused(refuseIf(misspeltAdmin, "console.log(1);"), starts(failsTest)),
 		"not with a new listener":             refused(addsListener, reloads("is new"), starts("may not protect it")),
 		"not without its cluster": {
@@ -156,7 +156,7 @@ func TestDeploymentByRestartAppliesOrFails(t *testing.T) {
 		"only a router outlasts that":    {noGuard, routeWith("return 'one';"), starts(""), routeWith("("), starts(""), reportsFault(unbundled)},
 		"but not a failed test":          {noGuard, routeWith("return 'one';"), testCase(reportsIsOpen), starts(""), routeWith("return 'two';"), starts(failsTest)},
 		"a router that now needs a variable, at the upgrade": {
-			noGuard, listing("", "BETA"), routeWith(usesPrefix), starts(""), asRelease19, defaultGuard, starts("script.guard: false"),
+			noGuard, listing("", "BETA"), routeWith(usesPrefix), starts(""), withoutVerdict, defaultGuard, starts("script.guard: false"),
 		},
 	})
 }
@@ -170,9 +170,9 @@ func TestAutomaticRollbackEndsWhenTheUserMakesTheScriptAGuard(t *testing.T) {
 	play(t, map[string][]step{
 		"a restart":                  rolledBack(starts(""), stays),
 		"guard: false is removed":    rolledBack(defaultGuard, starts(""), ends),
-		"the upgrade alone":          rolledBack(asRelease19, defaultGuard, starts(""), stays, starts(""), stays),
-		"declared after the upgrade": rolledBack(asRelease19, defaultGuard, starts(""), declaredGuard, reloadsAs(rollout.Automatic, ""), ends),
-		"removed after the upgrade":  rolledBack(asRelease19, starts(""), stays, defaultGuard, starts(""), ends),
+		"the upgrade alone":          rolledBack(withoutVerdict, defaultGuard, starts(""), stays, starts(""), stays),
+		"declared after the upgrade": rolledBack(withoutVerdict, defaultGuard, starts(""), declaredGuard, reloadsAs(rollout.Automatic, ""), ends),
+		"removed after the upgrade":  rolledBack(withoutVerdict, starts(""), stays, defaultGuard, starts(""), ends),
 	})
 }
 
@@ -184,7 +184,7 @@ func TestOnlyAStoredGuardRunsWithACheckThatNeverRefuses(t *testing.T) {
 		"a start":  {mistaken, starts(never)},
 		"a reload": {refuseIf("!key"), starts(""), mistaken, forces(never), gets("/", "", "401")},
 		"the upgrade": {
-			noGuard, mistaken, starts(""), asRelease19, defaultGuard, starts(""), starts(""), reportsFault(""),
+			noGuard, mistaken, starts(""), withoutVerdict, defaultGuard, starts(""), starts(""), reportsFault(""),
 			func(d *deployment) {
 				d.expectResult(errors.New(strings.Join(d.Warnings(), "\n")), "is never undefined")
 			},

@@ -10,7 +10,7 @@ import (
 	"outrider/sidecar/rollout"
 )
 
-// testdata/first-release.json was written by the first release after a version that sends
+// testdata/first-release.json has no history. It was written after a version that sends
 // everything to the cluster two was rolled back.
 func TestTheStateOfTheFirstReleaseIsRead(t *testing.T) {
 	t.Parallel()
@@ -70,7 +70,7 @@ func TestOldStateKeepsItsVersionAndItsFallback(t *testing.T) {
 	}).expectVersions("c7af9f6", "00746da")
 }
 
-// testdata/no-saves.json was written by release 1.0. A key was removed from bothKeys, and then one save changed
+// testdata/no-saves.json lacks the last save. A key was removed from bothKeys, and then one save changed
 // the code and removed the other key.
 func TestOldStateTiesDataThatChangedWithTheCode(t *testing.T) {
 	t.Parallel()
@@ -88,7 +88,7 @@ func TestOldStateTiesDataThatChangedWithTheCode(t *testing.T) {
 	expectError(t, s.Status().RollbackWarning, "saved together")
 }
 
-// Earlier releases wrote the folder of a ConfigMap's update into the code, and thus into the hash of a ban.
+// Stored code may contain the folder of a ConfigMap's update, which is then part of the hash of a ban.
 func TestOldBanOfAModuleInAConfigMapStaysInForce(t *testing.T) {
 	t.Parallel()
 	const module = "export default () => 'two';"

@@ -6,10 +6,10 @@ import (
 	"slices"
 )
 
-// This file converts what earlier releases have stored in state_dir. Keys that they lack and that nothing can
+// This file completes a file of state_dir that lacks some of today's keys. Those that nothing can
 // replace stay empty, and the comments of those fields say what that means.
 
-// earlierState has the keys of a state that only earlier releases write.
+// earlierState has the keys of a state that are read, but not written.
 type earlierState struct {
 	// Refused is the latest ban.
 	Refused *ban `json:"refused,omitempty"`
@@ -20,7 +20,7 @@ type earlierState struct {
 	} `json:"refused_save,omitzero"`
 }
 
-// upgrade converts a state that has just been read. It changes nothing in one of this release.
+// upgrade converts a state that has just been read. It changes nothing in one that has all keys.
 func (s *state) upgrade() {
 	if s.Bans == nil && s.Refused != nil {
 		s.Bans = bans{s.Refused}
@@ -60,10 +60,10 @@ func inferGenerations(all []*snapshot) {
 	}
 }
 
-// updateFolder matches the folder of a ConfigMap's update, which earlier releases wrote into bundles.
+// updateFolder matches the folder of a ConfigMap's update, which a stored bundle may contain.
 var updateFolder = regexp.MustCompile(`\.\.[0-9][0-9_.]*/`)
 
-// removeUpdateFolders makes the bans of those releases apply to the bundles of this one.
+// removeUpdateFolders makes the ban of such a bundle apply to the same code without the folder.
 func (bs bans) removeUpdateFolders(all []*snapshot) {
 	for _, from := range all {
 		for _, b := range bs {
