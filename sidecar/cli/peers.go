@@ -24,7 +24,10 @@ or configuration that differs from this sidecar's. SCRIPT IN FILES shows what ha
 become of the script in each sidecar's files.
 
 --wait ends a deployment job. Exit code 0 when all sidecars run the version and can no
-longer roll it back by themselves; 1 if one refuses it or rolls it back, or after --timeout.`,
+longer roll it back by themselves; 1 if one refuses it or rolls it back, or after --timeout.
+A sidecar without requests counts as done, although it cannot tell whether the script works.
+One that disappears counts for 30 s more, so set --count. One whose files cannot be bundled
+reports no version, and the command then waits until --timeout.`,
 		ask:   func(ctx context.Context, running *admin.Client) (any, error) { return running.Peers(ctx) },
 		print: func(out io.Writer, v any, p palette) error { return printPeers(out, v.(admin.PeersStatus), p) },
 	}.commandFor(from)
