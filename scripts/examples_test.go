@@ -70,7 +70,7 @@ func expectNoWarning(t *testing.T, source scripting.Source) {
 	script, err := scripting.Load(source, scripting.Options{
 		Log: log, Clusters: cases.NewSimulatedClusters(clusters()), Tokens: []string{"user"}, Timeout: scripttest.Timeout,
 		Guard: true, RejectUnlisted: true, RejectIneffective: true,
-		ListedEnv: []string{"ONE_KEY", "TWO_KEY", "LINK_SECRET", "GITHUB_WEBHOOK_SECRET", "STRIPE_WEBHOOK_SECRET"},
+		ListedEnv: []string{"ONE_KEY", "TWO_KEY", "LINK_SECRET", "GITHUB_WEBHOOK_SECRET", "STRIPE_WEBHOOK_SECRET", "SITE_PASSWORD"},
 	})
 	if err != nil {
 		t.Fatal(err)

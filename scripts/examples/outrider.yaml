@@ -11,4 +11,4 @@ tokens:
 
 script:
   # The tests set these. In production, list those of your script under `secrets` instead.
-  env: [ONE_KEY, TWO_KEY, LINK_SECRET, GITHUB_WEBHOOK_SECRET, STRIPE_WEBHOOK_SECRET]
+  env: [ONE_KEY, TWO_KEY, LINK_SECRET, GITHUB_WEBHOOK_SECRET, STRIPE_WEBHOOK_SECRET, SITE_PASSWORD]

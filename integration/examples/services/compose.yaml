@@ -1,5 +1,5 @@
 # nginx in front of three services, each of which calls the next: shop (Node), orders (Python) and
-# stock (Go). Nothing here knows of Outrider; ../../../docs/tutorial-services.md adds it with one command.
+# stock (Go). Nothing here knows of Outrider; ../../../docs/guides/services.md adds it with one command.
 
 services:
   front:

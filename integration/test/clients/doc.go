@@ -1,3 +1,3 @@
-// Package clients runs the HTTP/2 clients of docs/reference/compatibility.md against the real program. The tests
+// Package clients runs the HTTP/2 clients of docs/reference/protocols.md against the real program. The tests
 // run in a network namespace that has only loopback, and so need root.
 package clients

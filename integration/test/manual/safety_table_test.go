@@ -41,9 +41,8 @@ func profiles() map[string]profile {
 		}
 	)
 	return map[string]profile{
-		"docs/guides/access.md: Control access":                              {admitted: withToken, identity: user},
-		"docs/guides/access.md: Paths":                                       {admitted: withToken, identity: user},
-		"docs/guides/access.md: Apps whose links mix case or use semicolons": {admitted: withToken, identity: user},
+		"docs/guides/access.md: Control access": {admitted: withToken, identity: user},
+		"docs/guides/access.md: Paths":          {admitted: withToken, identity: user},
 		"docs/guides/access.md: Addresses": {
 			admitted: cases.RequestSpec{Line: "GET /admin", IP: "192.0.2.7"}, data: `{"blocked":["203.0.113.7"]}`,
 		},
@@ -51,13 +50,8 @@ func profiles() map[string]profile {
 		"docs/guides/php.md: Public files beside a login": {
 			admitted: withHeader("GET /", "Cookie", "session=ann"), consent: reply{status: http.StatusAccepted},
 		},
-		"docs/guides/routing.md: Verify a signature":                   webhook,
 		"docs/guides/routing.md: Try another cluster after a response": {exempt: forModels},
 		"docs/guides/services.md: Who calls":                           {admitted: cases.RequestSpec{Line: "GET /refunds", Peer: "shop"}, exempt: byPeer},
-		"docs/recipes/basic-auth.md: Basic authentication": {
-			admitted: withHeader("GET /", "Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte("admin:"+secret))), identity: user,
-		},
-		"docs/recipes/workers.md: Coming from Workers": {admitted: withToken},
 
 		"integration/deploy/kubernetes-services/stock/route.js": {admitted: cases.RequestSpec{Line: "GET /", Peer: "orders"}, exempt: byPeer},
 
@@ -68,7 +62,10 @@ func profiles() map[string]profile {
 		"scripts/examples/ai-gateway.ts": {
 			admitted: cases.RequestSpec{Line: "GET /v1/models"}, identity: []string{"Authorization", "X-Api-Key"}, exempt: forModels,
 		},
-		"scripts/examples/auth.ts":       {admitted: withToken, identity: user},
+		"scripts/examples/auth.ts": {admitted: withToken, identity: user},
+		"scripts/examples/basic-auth.ts": {
+			admitted: withHeader("GET /", "Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte("admin:"+secret))), identity: user,
+		},
 		"scripts/examples/experiment.js": {data: `{"name":"checkout-2","share":0.5,"paths":["/checkout/"]}`},
 		"scripts/examples/forward-auth.ts": {
 			admitted: withHeader("GET /", "Cookie", "session=ann"), login: "two",
@@ -79,9 +76,11 @@ func profiles() map[string]profile {
 			admitted: withHeader("GET /download/7", "Cookie", "session=ann"),
 			consent:  reply{header: http.Header{"X-Accel-Redirect": {"/protected/report.pdf"}}},
 		},
+		"scripts/examples/from-worker.js": {admitted: withToken},
 		"scripts/examples/guard.js":       {admitted: cases.RequestSpec{Line: "GET /admin", IP: "203.0.113.7"}},
 		"scripts/examples/maintenance.js": {admitted: cases.RequestSpec{Line: "GET /shop", IP: "192.0.2.10"}},
 		"scripts/examples/mcp.ts":         {admitted: withHeader("GET /files/mcp", "Origin", "https://chat.example.com")},
+		"scripts/examples/mixed-case.js":  {admitted: withToken, identity: user},
 		"scripts/examples/policy.ts": {
 			admitted: withHeader("GET /", "Authorization", "Bearer opaque"), identity: user,
 			consent: reply{body: `{"active":true,"sub":"ann","aud":"shop","result":true}`},

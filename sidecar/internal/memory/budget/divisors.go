@@ -1,7 +1,6 @@
 package budget
 
-// These constants divide the memory limit, unless their comment names another whole. docs/reference/limits.md
-// states the shares to users, and sidecar/proxy/README.md explains how requests wait for memory.
+// These constants divide the memory limit, unless their comment names another whole.
 
 // The shares.
 const (

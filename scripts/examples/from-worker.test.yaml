@@ -1,0 +1,5 @@
+- { request: GET /, expect: { respond: 401 } }
+- { request: GET /, token: { user: { sub: ann } }, expect: one }
+- { request: GET /, token: { user: { sub: ann } }, answer: 500, expect: two }
+- { request: POST /orders, token: { user: { sub: ann } }, answer: 500, expect: one }
+- { request: DELETE /orders/7, token: { user: { sub: ann } }, ask: { two: 403 }, expect: { respond: 403 } }

@@ -1,0 +1,4 @@
+- { request: GET /Admin;jsessionid=1, token: { user: { sub: ann, admin: true } }, expect: one }
+- { request: GET /Admin;jsessionid=1, expect: { respond: 403 } }
+- { request: GET /x/..;/admin, expect: { respond: 400 } }
+- { request: GET /cart, headers: { X-User: root }, expect: { cluster: one, requestHeaders: { X-User: null } } }
