@@ -13,6 +13,7 @@ type literals struct {
 	// one to which it has delegated. It is 0 while route is not running.
 	awaited int
 	value   jsvalue.Value     // the literal that this function has returned
+	room    jsvalue.Room      // holds value until the call ends
 	marker  goja.Value        // stands for value in the engine
 	frames  []goja.StackFrame // reused storage
 }
@@ -45,11 +46,11 @@ func (rt *runtime) installLiterals() {
 		if len(call.Arguments) == 0 || number < 0 || number >= int64(len(shapes)) { // the script has found this function
 			return goja.Undefined()
 		}
-		value := shapes[number].Fill(goja.FunctionCall{Arguments: call.Arguments[1:]})
+		shape, values := shapes[number], goja.FunctionCall{Arguments: call.Arguments[1:]}
 		if caller() != l.awaited {
-			return value.ToEngine(rt.JS)
+			return new(jsvalue.Room).Fill(shape, values).ToEngine(rt.JS) // l.room may hold a decision that is being read
 		}
-		l.value = value
+		l.value = l.room.Fill(shape, values)
 		return l.marker
 	})
 	rt.DefineHidden(rewrite.Delegate, func(call goja.FunctionCall) goja.Value {
