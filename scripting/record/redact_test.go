@@ -64,6 +64,33 @@ func TestACredentialIsHiddenWhereverACallRepeatsIt(t *testing.T) {
 	}
 }
 
+// The ring remembers which names are plain. The first two compete for one place there.
+func TestAPlainNameThatWasSeenBeforeHidesNoLess(t *testing.T) {
+	ring := record.NewRing(1)
+	for _, c := range []struct {
+		name, value        string
+		isCookie, isHidden bool
+	}{
+		{"tween", "madeup", false, false},
+		{"token", "madeup", false, true},
+		{"token", "madeup", false, true},
+		{"group", "madeup", true, false},
+		{"group", "madeup-0123456789", true, true},
+		{"group", "madeup-0123456789", false, false},
+		{"login", "madeup", false, false},
+		{"login", "madeup", true, true},
+	} {
+		n := &scripting.Inputs{Headers: []input.NamedValue{{Name: c.name, Value: c.value, Present: true}}}
+		if c.isCookie {
+			n.Headers, n.Cookies = nil, n.Headers
+		}
+		ring.Add("v1", nil, n, scripting.Decision{Cluster: "one"})
+		if got := asJSON(ring.Entries()); strings.Contains(got, "madeup") == c.isHidden {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}
+
 func TestCredentialsAreFoundByTheirForm(t *testing.T) {
 	for _, text := range []string{"https://shop/?a=1&token=madeup", `{"access_token":"madeup"}`, `{"pin":7.25}`, "use sk_test_madeup123"} {
 		d := record.NewSecrets(nil, nil).Masker().Decision(scripting.Decision{Respond: &scripting.Respond{Body: text}})

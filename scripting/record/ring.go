@@ -19,6 +19,7 @@ import (
 // A Ring is a ring buffer of recent decisions. Its methods are safe for concurrent use.
 type Ring struct {
 	key     *hashKey
+	plain   plainNames
 	next    atomic.Uint64
 	bytes   atomic.Int64  // size of all records
 	dropped atomic.Uint64 // number of the last decision that was dropped because of the budget
@@ -86,7 +87,7 @@ func (r *Ring) store(serial uint64, version string, secrets Secrets, n *scriptin
 		s.decision.Err = errors.New(d.Err.Error()) // the original may keep a runtime alive
 	}
 	copyInputs(&s.reading, n)
-	m := Masker{key: r.key}
+	m := Masker{key: r.key, plain: &r.plain}
 	if m.inputs(&s.reading); len(m.secrets) > 0 {
 		m.secrets = append(m.secrets, secrets...) // a secret with a hash inside would not be found later
 		replaceTexts(&s.decision, m.repeated)

@@ -77,12 +77,15 @@ func (n Names) Parameter(name string) bool {
 	return n.Field(name) || equalsAny(appendFolded(make([]byte, 0, usualName), name), queryNames) && !n.Exempt(name)
 }
 
-// Cookie reports whether a cookie holds a credential. Sessions have many names, but all of their
-// values are long.
+// Cookie reports whether a cookie holds a credential.
 func (n Names) Cookie(name, value string) bool {
 	return !n.Exempt(name) &&
-		(len(value) > longestPublicCookie || n.Field(name) || containsAny(appendFolded(make([]byte, 0, usualName), name), cookieParts))
+		(IsLongCookie(value) || n.Field(name) || containsAny(appendFolded(make([]byte, 0, usualName), name), cookieParts))
 }
+
+// IsLongCookie reports whether a value makes a cookie a credential. Sessions have many names, but all of their
+// values are long.
+func IsLongCookie(value string) bool { return len(value) > longestPublicCookie }
 
 // Suspect reports whether any part of a name suggests a credential. It also matches harmless names
 // such as author, so it suits callers that lose little by hiding too much.
