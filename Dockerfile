@@ -51,6 +51,6 @@ ARG REVISION=
 LABEL org.opencontainers.image.title="Outrider" \
       org.opencontainers.image.description="A sidecar proxy that routes requests with your JavaScript" \
       org.opencontainers.image.licenses="Apache-2.0" \
-      org.opencontainers.image.version="${VERSION:-1.9.0}" \
+      org.opencontainers.image.version="${VERSION:-2.0.0}" \
       org.opencontainers.image.revision="${REVISION}"
 COPY --from=build /out/outrider /outrider
