@@ -10,7 +10,7 @@ const keepHeap = "MALLOC_TRIM_THRESHOLD_=67108864"
 // A task is what Outrider, nginx with njs and HAProxy with Lua each do by a script.
 type task struct {
 	title      string
-	documented bool        // in the README and the manual
+	documented bool        // in the manual
 	versions   []contender // in that order; some tasks have only the first
 }
 
