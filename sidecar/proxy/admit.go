@@ -43,7 +43,7 @@ func (d *deposit) splitForUpload() deposit {
 }
 
 // joinCluster counts the request for its cluster, until leaveCluster. It reports false if the request has to
-// wait for memory.
+// wait for memory. Streams and uploads keep their memory for long, so they count apart from the cluster's pages.
 func (x *exchange) joinCluster() bool {
 	d := &x.decision
 	if d.Cluster == nil || d.Fault != nil || d.Respond != nil || d.bypassesCluster() {

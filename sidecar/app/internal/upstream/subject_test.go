@@ -22,7 +22,7 @@ func TestChecksThatCanDisagreeMakeDifferentClaims(t *testing.T) {
 	}
 	plain := changed(func(*check.HTTP) {})
 	if _, hash := identify(plain, address); hash != uint32(cluster.KeyOf("/role ")) {
-		t.Error("a plain check has another hash than in earlier releases")
+		t.Error("the hash of a plain check has changed, so peers would ignore the claims about it")
 	}
 	seen := map[health.Subject]string{}
 	for name, checker := range map[string]check.Checker{

@@ -33,7 +33,7 @@ func TestARequestThatHasLostItsKeyIsAMiss(t *testing.T) {
 
 		var w warnings
 		expect(t, asVersion2(t, c, w.add), get("/orders"), "orders")
-		w.expect(t, "only because an earlier release has recorded it")
+		w.expect(t, "only because its entry does not name its caller")
 	}
 }
 

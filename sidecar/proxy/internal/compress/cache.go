@@ -16,7 +16,7 @@ const (
 	payback = 32
 
 	// staleAfter is the time without a request after which a result loses its popularity, as those of
-	// the previous release do.
+	// a site's previous deployment do.
 	staleAfter = time.Minute
 
 	// unusedAfter is the time without a request after which a file is forgotten.
