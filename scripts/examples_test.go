@@ -31,6 +31,7 @@ func TestEveryExamplePassesItsTests(t *testing.T) {
 		}
 		scripts = append(scripts, found...)
 	}
+	needOneCluster := []string{"basic-auth.ts", "guard.js", "maintenance.js", "mixed-case.js", "policy.ts", "strip.js"}
 	tested := 0
 	for _, script := range scripts {
 		if strings.Contains(script, ".test.") {
@@ -54,7 +55,7 @@ func TestEveryExamplePassesItsTests(t *testing.T) {
 			if err := report.Err(); err != nil {
 				t.Error(err)
 			}
-			if len(report.Never) > 0 && !slices.Contains([]string{"guard.js", "maintenance.js", "policy.ts"}, filepath.Base(script)) {
+			if len(report.Never) > 0 && !slices.Contains(needOneCluster, filepath.Base(script)) {
 				t.Errorf("its tests never reach %v", report.Never)
 			}
 		})
