@@ -50,7 +50,7 @@ mkdir -p "$root/bin" 2>/dev/null || true
 put 755 "$root/bin/outrider" <"$program"
 "$here" man | put 644 "$root/share/man/man1/outrider.1"
 # The paths stay as in the source, so that links work.
-copy . share/doc/outrider CHANGELOG.md LICENSE THIRD_PARTY_NOTICES docs scripts/examples
+copy . share/doc/outrider CHANGELOG.md LICENSE THIRD_PARTY_NOTICES docs scripts/examples sidecar/cli/api.schema.json
 copy integration/deploy share/outrider helm kubernetes kubernetes-services monitoring systemd/compose.service
 copy integration/examples share/outrider/app-tests go node python workflow.yml
 "$here" completion bash | put 644 "$root/share/bash-completion/completions/outrider"

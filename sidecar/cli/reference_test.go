@@ -9,7 +9,7 @@ import (
 	"outrider/integration/testkit/generated"
 )
 
-var update = flag.Bool("update", false, "regenerate the list of commands and api.schema.json in docs/reference")
+var update = flag.Bool("update", false, "regenerate api.schema.json, and the list of commands in docs/reference")
 
 func TestTheReferenceListsTheCommandsOfTheHelp(t *testing.T) {
 	var help strings.Builder

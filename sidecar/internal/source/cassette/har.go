@@ -85,7 +85,7 @@ type harResponse struct {
 	Trailer     []harField `json:"_trailer,omitempty"`
 	Pauses      []int64    `json:"_pauses,omitempty"` // before each event of an event stream, in milliseconds
 	Truncated   bool       `json:"_truncated,omitempty"`
-	Interrupted bool       `json:"_interrupted,omitempty"`
+	Interrupted bool       `json:"_interrupted,omitempty"` // an event stream that its client has left
 }
 
 type content struct {
