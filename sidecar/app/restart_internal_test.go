@@ -21,3 +21,10 @@ func TestTheManualListsTheKeysThatNeedARestart(t *testing.T) {
 	}
 	generated.Block(t, "../../docs/guides/reload.md", "restart", table.String(), *update)
 }
+
+func TestAReloadCannotTurnAServiceIntoAClusterWithBackends(t *testing.T) {
+	service := &config.Config{Clusters: []config.Cluster{{Name: "orders", Discovered: true}}}
+	if err := needsRestart(appsetup.New(nil, false), service, &config.Config{Clusters: []config.Cluster{{Name: "orders"}}}); err == nil {
+		t.Error("the replicas would be called in cleartext")
+	}
+}
