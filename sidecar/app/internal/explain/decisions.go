@@ -28,7 +28,7 @@ func (s Sidecar) WriteDecisions(to io.Writer, id string) error {
 	}
 	e, ok := script.Decision(id)
 	if !ok {
-		return fmt.Errorf("no decision is recorded for request %q: only the last %d are kept (script.record), and fewer of large requests", id, s.Config.Script.Record)
+		return fmt.Errorf("no decision is recorded for request %q: only the last %d are kept (script.record), none from before the last start, and fewer of large requests", id, s.Config.Script.Record)
 	}
 	return record.Write(to, slices.Values([]record.Entry{e}))
 }
