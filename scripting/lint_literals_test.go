@@ -20,6 +20,9 @@ func TestLiteralsThatAPropertyCannotMatchCauseWarnings(t *testing.T) {
 		"req.host === »'[::1]:8443'":                                         "write '[::1]'",
 		"req.host === »'admin.example.'":                                     "no final dot: write 'admin.example'",
 		"req.host.endsWith(»'.internal.')":                                   "no final dot: write '.internal'",
+		"req.origin === »'http://a.example.:81'":                             "without its final dot",
+		"[»'a.example.'].includes(req.headers.get('Host'))":                  "without its final dot",
+		"req.headers.host.endsWith(»'.internal.')":                           "without its final dot",
 		"req.host === »'::1'":                                                "write '[::1]'",
 		"req.host.endsWith(»':8443')":                                        "no port: use req.listener",
 		"req.host === »'https://example.com/'":                               "write 'example.com'",
@@ -53,6 +56,7 @@ func TestOrdinaryComparisonsCauseNoWarning(t *testing.T) {
 		"['a.com', 'a.com.'].includes(req.host) || req.host.startsWith('api.eu.')",
 		"req.host.endsWith('.internal') || req.host.endsWith('.internal.')",
 		"req.host.endsWith('.') || req.host.includes('.internal.')",
+		"req.origin === 'http://a.example' || req.query.get('host') === 'a.example.' || req.headers.get('origin') === 'http://a.example.'",
 		"['localhost', 'localhost:3000'].includes(req.host)",
 		"req.host.toUpperCase() === 'A.COM' || req.headers.get('host') === 'a.com:80' || req.json?.host === 'A.com'",
 		"['A.com'].some((h) => h.toLowerCase() === req.host)",
@@ -70,5 +74,16 @@ func TestOrdinaryComparisonsCauseNoWarning(t *testing.T) {
 		"new Map([['/old', '/new?from=old']]).get(req.path)",
 	} {
 		expectWarning(t, route("if ("+test+") "+deny+" return 'one'"), "")
+	}
+}
+
+func TestAFormatForTheConsoleCausesAWarning(t *testing.T) {
+	for call, want := range map[string]string{
+		"console.log(»'user %s', req.ip)":      "does not replace %s",
+		"console.warn(»'%d of all', 1)":        "does not replace %d",
+		"console.log('100%done, 5 %', req.ip)": "",
+		"console.log('a literal %s')":          "",
+	} {
+		expectWarning(t, route(call+"; return 'one'"), want)
 	}
 }

@@ -136,3 +136,19 @@ func TestOfAnAddressOfTheRecordedAPIOnlyThePathIsSecret(t *testing.T) {
 		}
 	}
 }
+
+func TestCallsThatCannotUseACassetteAreNoted(t *testing.T) {
+	const recorded = `{ backends: ["https://pay.example"], cassette: { file: %s.har }%s }`
+	pay := fmt.Sprintf(recorded, "pay", "")
+	for clusters, want := range map[string]string{
+		"pay: " + pay: "",
+		"pay: " + fmt.Sprintf(recorded, "pay", ", intercept: false"):    "HTTPS calls cannot use the cassette",
+		"pay: " + pay + ", next: " + fmt.Sprintf(recorded, "next", ""):  "has a cassette for pay.example:443 too",
+		"pay: " + pay + `, live: { backends: ["https://pay.example"] }`: "",
+	} {
+		c, err := loadText("outbound: on\nclusters: { " + clusters + " }")
+		if notes := strings.Join(valid(t, c, err).Notes, "\n"); !strings.Contains(notes, want) || want == "" && notes != "" {
+			t.Errorf("%s: %q", clusters, notes)
+		}
+	}
+}

@@ -1,6 +1,8 @@
 package config
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -32,6 +34,19 @@ func TestMistakesAroundAFolderAreRefused(t *testing.T) {
 	} {
 		if _, err := loadText(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v\nwant %s", text, err, want)
+		}
+	}
+}
+
+func TestPHPFilesInAPlainFolderAreNoted(t *testing.T) {
+	for name, isNoted := range map[string]bool{"index.php": true, "index.php.txt": false} {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		c, err := loadText("clusters: { web: { folder: '" + dir + "' } }")
+		if notes := strings.Join(valid(t, c, err).Notes, "\n"); strings.Contains(notes, "such as "+name+" get 404") != isNoted {
+			t.Errorf("%s: %q", name, notes)
 		}
 	}
 }

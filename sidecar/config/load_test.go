@@ -458,7 +458,7 @@ func TestDataAndEnvironmentOfTheScriptAreFound(t *testing.T) {
 	if c.Script.Data != "conf/js/data.json" || len(c.Script.EnvValues) != 1 || c.Script.EnvValues["STAGE"] != "test" {
 		t.Errorf("%+v", c.Script)
 	}
-	if len(c.Notes) != 1 || !strings.Contains(c.Notes[0], "AWAY is not set: the script sees ctx.env.AWAY as undefined") {
+	if len(c.Notes) != 1 || !strings.Contains(c.Notes[0], "AWAY is not set: the script sees ctx.env.AWAY as undefined, and a request gets 500") {
 		t.Errorf("%q", c.Notes)
 	}
 	for more, fault := range map[string]string{
