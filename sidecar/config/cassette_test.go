@@ -146,7 +146,7 @@ func TestCallsThatCannotUseACassetteAreNoted(t *testing.T) {
 		"pay: " + pay + ", next: " + fmt.Sprintf(recorded, "next", ""):  "has a cassette for pay.example:443 too",
 		"pay: " + pay + `, live: { backends: ["https://pay.example"] }`: "",
 	} {
-		c, err := loadText("outbound: on\nclusters: { " + clusters + " }")
+		c, err := loadText("outbound: on\ndefault_cluster: pay\nclusters: { " + clusters + " }")
 		if notes := strings.Join(valid(t, c, err).Notes, "\n"); !strings.Contains(notes, want) || want == "" && notes != "" {
 			t.Errorf("%s: %q", clusters, notes)
 		}
