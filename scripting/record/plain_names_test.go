@@ -1,0 +1,13 @@
+package record
+
+import "testing"
+
+func TestARememberedNameVouchesForNoOther(t *testing.T) {
+	var names plainNames
+	for range 2 {
+		// The three names have the same place.
+		if !names.has("tween") || names.has("token") || !names.has("train") {
+			t.Fatal("only token suggests a credential")
+		}
+	}
+}
