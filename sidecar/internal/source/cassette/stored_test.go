@@ -163,3 +163,12 @@ func TestAMultipartFormWithoutItsTextIsNamedUnlessBodiesAreNotCompared(t *testin
 	o.Match = []string{"method", "path"}
 	expect(t, open(t, o), post("/upload", "multipart/form-data; boundary=b", "--b--"), "saved")
 }
+
+func TestAnEntryThatCannotBePlayedIsNamedWithoutTheSecretsInItsPath(t *testing.T) {
+	t.Parallel()
+	file := write(t, t.TempDir(), "a.har", `{"log": {"entries": [{"request": {"method": "GET", "url": "/bot123456:`+strings.Repeat("MadeUp7", 5)+`/MadeUp8/send"}}]}}`)
+	err := open(t, Options{File: file, Mode: Play, Variables: map[string]string{"KEY": "MadeUp8"}}).Unplayable()
+	if err == nil || !strings.Contains(err.Error(), "(GET /botREDACTED/REDACTED/send)") {
+		t.Error(err)
+	}
+}
