@@ -23,7 +23,7 @@ func (a *App) hidesSecrets(c *config.Config) func(target string) string {
 }
 
 // CheckCassettes reads the cassettes of a configuration, and returns warnings about entries that cannot be
-// played. A file that does not exist yet is no error.
+// played or have secrets. A file that does not exist yet is no error.
 func CheckCassettes(c *config.Config) (warnings []string, err error) {
 	return upstream.CheckCassettes(c)
 }

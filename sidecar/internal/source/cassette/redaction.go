@@ -2,10 +2,8 @@ package cassette
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"hash/crc32"
-	"html"
 	"math/rand/v2"
 	"slices"
 
@@ -62,16 +60,21 @@ func (r *Recording) firstNumber(isLogin bool) int {
 // checkSecrets returns an error if an exchange still has the value of a variable. The filters leave names and
 // syntax alone, so they cannot promise that.
 func (r *rules) checkSecrets(request *Request, response *Response) error {
-	for _, part := range [][2]string{
-		{"request", flatten(request.Method+" "+request.Target, request.Header, request.Body)},
-		{"response", flatten(response.Reason, slices.Concat(response.Header, response.Trailer), response.Body)},
-	} {
-		if name := cmp.Or(r.listedIn(part[1]), r.listedIn(html.UnescapeString(part[1]))); name != "" {
+	for _, part := range [][2]string{{"request", request.flat()}, {"response", response.flat()}} {
+		if names := r.listedIn(part[1]); names != nil {
 			return fmt.Errorf("the %s has the value of %s where it cannot be replaced, such as in the name of a header, or with unusual escapes; "+
-				"record with another value, or write a stub for this request", part[0], name)
+				"record with another value, or write a stub for this request", part[0], names[0])
 		}
 	}
 	return nil
+}
+
+// flat returns all parts of a request as one text.
+func (r *Request) flat() string { return flatten(r.Method+" "+r.Target, r.Header, r.Body) }
+
+// flat returns all parts of a response as one text.
+func (r *Response) flat() string {
+	return flatten(r.Reason, slices.Concat(r.Header, r.Trailer), r.Body)
 }
 
 // filtered returns a copy of a request with a decoded body, after a filter.

@@ -108,12 +108,15 @@ func (v *Vault) Learn(found *Masked) {
 	}
 }
 
-// LearnUnlessID is Learn for a value whose name may also be that of an id, which is short or consists of words.
+// LearnUnlessID is Learn for a value whose name may also be that of an id.
 func (v *Vault) LearnUnlessID(value string) {
-	if len(value) >= unmistakable && !words().MatchString(value) {
+	if !mayBeID(value) {
 		v.Learn(&Masked{Values: []string{value}})
 	}
 }
+
+// mayBeID reports whether a value is short, or consists of words.
+func mayBeID(value string) bool { return len(value) < unmistakable || words().MatchString(value) }
 
 func (v *Vault) see(value string) {
 	v.mu.Lock()
