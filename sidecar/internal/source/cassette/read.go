@@ -19,7 +19,7 @@ type document struct {
 	entries []*entry
 	creator json.RawMessage // of an export; nil if a sidecar has created the file
 	around  []member        // other members of the log, such as its pages
-	stale   bool            // the file has a copy that its entry has dropped; see withoutStaleCopy
+	stale   []int           // numbers of the entries that have dropped a copy that the file has; see withoutStaleCopy
 }
 
 // member is a part of the log that is kept as it is.
@@ -59,7 +59,9 @@ func (r *rules) parse(file string, from io.ReadSeeker, before []*entry) (documen
 			if !headroom.Pace(entryCopies*weightOf(e.text), func() { p.entries[i] = r.newEntry(e.text, own) }) {
 				return document{}, fileTooLarge(file, headroom.Total())
 			}
-			p.stale = p.stale || len(p.entries[i].text) < len(e.text)
+			if len(p.entries[i].text) < len(e.text) {
+				p.stale = append(p.stale, i+1)
+			}
 		}
 	}
 	return p.document, nil

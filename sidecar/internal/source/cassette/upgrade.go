@@ -109,9 +109,9 @@ func (s *stored) withoutStaleCopy(text []byte, plain *Response) []byte {
 func (c *Cassette) StaleCopies() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.saved.stale {
+	if c.saved.stale == nil {
 		return nil
 	}
-	return fmt.Errorf(`%s: an edited response still has its original body in "_compressed"; a run in the mode auto removes that copy; `+
-		"if it has a secret and was committed, replace the secret", c.options.File)
+	return fmt.Errorf(`%s: in %s, an edited response still has its original body in "_compressed"; a run in the mode auto removes that copy; `+
+		"if it has a secret and was committed, replace the secret", c.options.File, entryNumbers(c.saved.stale))
 }

@@ -122,7 +122,7 @@ func TestACompressedCopyPlaysWhileItEqualsTheTextAndIsDroppedAfterAnEdit(t *test
 			t.Errorf("%s: an equal copy is not kept: %v", mode, c.StaleCopies())
 		}
 		c = open(t, Options{File: file("removed"), Mode: mode})
-		if c.StaleCopies() == nil || strings.Contains(contentOf(t, c), copied) != (mode == Play) {
+		if err := c.StaleCopies(); err == nil || !strings.Contains(err.Error(), "in entry 1,") || strings.Contains(contentOf(t, c), copied) != (mode == Play) {
 			t.Errorf("%s: %v, and the file has %s", mode, c.StaleCopies(), contentOf(t, c))
 		}
 		expect(t, restarted(t, c), get("/"), compressed("removed"))
