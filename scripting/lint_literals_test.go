@@ -87,3 +87,17 @@ func TestAFormatForTheConsoleCausesAWarning(t *testing.T) {
 		expectWarning(t, route(call+"; return 'one'"), want)
 	}
 }
+
+func TestAChangeOfAPrototypeThatMayBeBypassedCausesAWarning(t *testing.T) {
+	for change, want := range map[string]string{
+		"»URL.prototype.toString = () => ''":                               "may ignore this change of its toString",
+		"Object.defineProperty(URL.prototype, »'pathname', { value: '' })": "may ignore this change of its pathname",
+		"»Object.prototype.timeout = '1s'":                                 "may not inherit timeout",
+		"»Object.prototype['rule'] = 'a'":                                  "may not inherit rule",
+		"Object.assign(Object.prototype, { own: 1, »hashKey: 'a' })":       "may not inherit hashKey",
+		"URL.prototype.isAPI = () => true; Object.prototype.host = 1":      "",
+		"class URL {}; URL.prototype.toString = () => ''":                  "",
+	} {
+		expectWarning(t, route(change+"; return 'one'"), want)
+	}
+}

@@ -60,14 +60,14 @@ func (u *urlUsage) shows(e ast.Expression) bool {
 		if isProperty(parent, "searchParams") {
 			u.noteParams(u.holders(parent))
 		}
-		return !isURLProperty(parent.Identifier.Name.String()) && !u.isCalled(e, "toString")
+		return !IsURLProperty(parent.Identifier.Name.String()) && !u.isCalled(e, "toString")
 	case *ast.Binding:
 		pattern, ok := parent.Target.(*ast.ObjectPattern)
 		return !ok || pattern.Rest != nil || slices.ContainsFunc(pattern.Properties, func(p ast.Property) bool {
 			if srcfile.KeyOf(p) == "searchParams" {
 				u.noteParams(u.usesOf(valueOf(p), parent))
 			}
-			return !isURLProperty(srcfile.KeyOf(p))
+			return !IsURLProperty(srcfile.KeyOf(p))
 		})
 	}
 	return true
@@ -80,7 +80,8 @@ func (u *urlUsage) noteParams(holders []ast.Expression) {
 	})
 }
 
-func isURLProperty(name string) bool {
+// IsURLProperty reports whether a name is that of a standard property of a URL.
+func IsURLProperty(name string) bool {
 	return slices.Contains([]string{
 		"href", "origin", "protocol", "username", "password", "host", "hostname", "port", "pathname", "search", "searchParams", "hash",
 	}, name)
