@@ -64,3 +64,17 @@ func TestOnlyABackendThatReachesAListenerIsALoop(t *testing.T) {
 		}
 	}
 }
+
+func TestTrustedProxiesThatCannotReachTheDefaultPortAreNoted(t *testing.T) {
+	for keys, isNoted := range map[string]bool{
+		"trusted_proxies: [10.0.0.0/8]":                  true,
+		"trusted_proxies: [10.0.0.0/8]\nlisten: ':6188'": false,
+		"trusted_proxies: [127.0.0.1]":                   false,
+		"":                                               false,
+	} {
+		c, err := loadText("outbound: on\n" + keys + "\n" + clusterOne(""))
+		if notes := strings.Join(valid(t, c, err).Notes, "\n"); strings.Contains(notes, `write listen: ":6188"`) != isNoted {
+			t.Errorf("%s: %q", keys, notes)
+		}
+	}
+}
