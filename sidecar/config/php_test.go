@@ -119,3 +119,23 @@ func TestWhatPHPWillNotDoAsWrittenCausesAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestADeniedDirectoryIsNotedOnlyIfItIsMeantToBePublic(t *testing.T) {
+	t.Parallel()
+	for _, row := range []struct{ denied, run, want string }{
+		{".htaccess", "index.php", "a file in / gets 404: .htaccess denies access"},
+		{"admin/.htaccess", "admin/pages/", "a file in /admin/pages/ gets 404: admin/.htaccess denies access"},
+		{"admin/.htaccess", "admin/*.php", "a file in /admin/ gets 404"},
+		{"admin/.htaccess", "admin/cron.php", ""},
+		{"vendor/.htaccess", "/", ""},
+	} {
+		dir := t.TempDir()
+		if err := os.CopyFS(dir, fstest.MapFS{row.denied: {Data: []byte("Require all denied")}}); err != nil {
+			t.Fatal(err)
+		}
+		c, err := loadText("default_cluster: a\nclusters: { a: { backends: ['a:9000'], folder: '" + dir + "', php: { run: ['" + row.run + "'] } } }")
+		if notes := strings.Join(valid(t, c, err).Notes, "\n"); !strings.Contains(notes, row.want) || row.want == "" && notes != "" {
+			t.Errorf("%+v: %q", row, notes)
+		}
+	}
+}
