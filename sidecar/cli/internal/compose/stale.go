@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"regexp"
@@ -36,6 +37,21 @@ func (o *Override) Stale(file string, text []byte) ([]string, error) {
 		lines = append(lines, differences(name, wanted.section(name), Variables{}.normalize(existing.section(name)), copied)...)
 	}
 	return lines, nil
+}
+
+// Gains describes what the sidecars gain if init replaces an override file that is not stale, and the configurations
+// that are unedited.
+func (o *Override) Gains(text []byte, targets []Target, earlier Earlier) (gains []string) {
+	if variable := []byte(stateVariable); bytes.Count(o.Text, variable) > bytes.Count(text, variable) {
+		gains = append(gains, "a restart undoes rollbacks, because a sidecar has no state_dir")
+	}
+	for _, t := range targets {
+		c := earlier.Configs[t.Service]
+		if keys := (configuration{firstDocument(c.Text)}); !c.Stays && keys.mapping != nil && isLoopbackApp(keys.appAddress()) {
+			gains = append(gains, "visitors look local to "+t.Service)
+		}
+	}
+	return gains
 }
 
 // differences describes how the copies in a service of the existing file differ from the wanted ones.

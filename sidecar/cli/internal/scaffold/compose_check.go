@@ -34,11 +34,7 @@ func checkOverrides(ctx context.Context, out io.Writer, flags *pflag.FlagSet, gi
 	}
 	var errs []error
 	for _, file := range files {
-		if err := given.checkOverride(ctx, file); err != nil {
-			errs = append(errs, err)
-			continue
-		}
-		fmt.Fprintf(out, "%s fits the project\n", file)
+		errs = append(errs, given.checkOverride(ctx, out, file))
 	}
 	return errors.Join(errs...)
 }
@@ -77,7 +73,7 @@ func (a composeOptions) overrideFiles() ([]string, error) {
 }
 
 // checkOverride plans an override file again, for the files that -f names or else for those that it was written for.
-func (a composeOptions) checkOverride(ctx context.Context, file string) error {
+func (a composeOptions) checkOverride(ctx context.Context, out io.Writer, file string) error {
 	text, err := watch.ReadFile(file, watch.MaxSize)
 	if err != nil {
 		return fmt.Errorf("the override file: %w", err)
@@ -93,12 +89,12 @@ func (a composeOptions) checkOverride(ctx context.Context, file string) error {
 		again.output = file // as after a renaming
 	}
 	command := again.commandLine()
-	_, _, override, err := again.plan(ctx)
+	project, targets, override, err := again.plan(ctx)
 	if err != nil {
 		return fmt.Errorf("%s cannot be checked: %w", file, err)
 	}
 	stale, err := override.Stale(file, text)
-	if err != nil || len(stale) == 0 {
+	if err != nil {
 		return err
 	}
 	advice := "to renew it, run"
@@ -108,7 +104,14 @@ func (a composeOptions) checkOverride(ctx context.Context, file string) error {
 	if !isUnedited(text) {
 		advice += " this, and then take your own edits from the backup that it names"
 	}
-	return fmt.Errorf("%s no longer fits the project:\n  %s\n%s:\n  %s", file, strings.Join(stale, "\n  "), advice, command)
+	if len(stale) > 0 {
+		return fmt.Errorf("%s no longer fits the project:\n  %s\n%s:\n  %s", file, strings.Join(stale, "\n  "), advice, command)
+	}
+	fmt.Fprintf(out, "%s fits the project\n", file)
+	if gains := override.Gains(text, targets, earlierFiles(project)); gains != nil {
+		fmt.Fprintf(out, "note: until the file is renewed:\n  %s\n%s:\n  %s\n", strings.Join(gains, "\n  "), advice, command)
+	}
+	return nil
 }
 
 // recordedOptions returns the options of the command at the top of an override file.
