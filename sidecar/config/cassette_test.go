@@ -142,9 +142,10 @@ func TestCallsThatCannotUseACassetteAreNoted(t *testing.T) {
 	pay := fmt.Sprintf(recorded, "pay", "")
 	for clusters, want := range map[string]string{
 		"pay: " + pay: "",
-		"pay: " + fmt.Sprintf(recorded, "pay", ", intercept: false"):    "HTTPS calls cannot use the cassette",
-		"pay: " + pay + ", next: " + fmt.Sprintf(recorded, "next", ""):  "has a cassette for pay.example:443 too",
-		"pay: " + pay + `, live: { backends: ["https://pay.example"] }`: "",
+		"pay: " + fmt.Sprintf(recorded, "pay", ", intercept: false"):                                                            "HTTPS calls cannot use the cassette",
+		"pay: " + pay + ", next: " + fmt.Sprintf(recorded, "next", ""):                                                          "a call to pay.example:443 cannot use a cassette, because clusters pay and next",
+		`pay: { backends: ["unix:/a"], cassette: { file: a.har } }, next: { backends: ["unix:/a"], cassette: { file: b.har } }`: "",
+		"pay: " + pay + `, live: { backends: ["https://pay.example"] }`:                                                         "",
 	} {
 		c, err := loadText("outbound: on\ndefault_cluster: pay\nclusters: { " + clusters + " }")
 		if notes := strings.Join(valid(t, c, err).Notes, "\n"); !strings.Contains(notes, want) || want == "" && notes != "" {
