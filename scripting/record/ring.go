@@ -19,12 +19,13 @@ import (
 // A Ring is a ring buffer of recent decisions. Its methods are safe for concurrent use.
 type Ring struct {
 	key     *hashKey
-	plain   plainNames
 	next    atomic.Uint64
 	bytes   atomic.Int64  // size of all records
 	dropped atomic.Uint64 // number of the last decision that was dropped because of the budget
 	slots   []slot
 	checks  *Ring // decisions on health checks, which would displace all others; nil in that Ring itself
+
+	plainHeaders, plainCookies plainNames
 }
 
 // maxChecks limits the decisions on health checks that a Ring keeps besides its size.
@@ -87,7 +88,7 @@ func (r *Ring) store(serial uint64, version string, secrets Secrets, n *scriptin
 		s.decision.Err = errors.New(d.Err.Error()) // the original may keep a runtime alive
 	}
 	copyInputs(&s.reading, n)
-	m := Masker{key: r.key, plain: &r.plain}
+	m := Masker{key: r.key, plainHeaders: &r.plainHeaders, plainCookies: &r.plainCookies}
 	if m.inputs(&s.reading); len(m.secrets) > 0 {
 		m.secrets = append(m.secrets, secrets...) // a secret with a hash inside would not be found later
 		replaceTexts(&s.decision, m.repeated)
