@@ -67,7 +67,7 @@ func (r record) expectOnlyFailures(t *testing.T, before time.Time, statuses ...i
 
 func TestSlowBackendKeepsItsShare(t *testing.T) {
 	parallel(t)
-	s := openShop(t)
+	s := borrowShop(t)
 	e := s.gather()
 	l := s.everywhere(100)
 	l.awaitMore(s, 100)
@@ -88,7 +88,7 @@ func TestSlowBackendKeepsItsShare(t *testing.T) {
 // it as a failure.
 func TestErrorResponsesAreForwardedAndEjectNoBackend(t *testing.T) {
 	parallel(t)
-	s := openShop(t)
+	s := borrowShop(t)
 	e := s.gather()
 	l := s.everywhere(100)
 	l.awaitMore(s, 100)
@@ -113,13 +113,14 @@ func TestErrorResponsesAreForwardedAndEjectNoBackend(t *testing.T) {
 // those that they have.
 func TestBackendThatResetsConnectionsFailsNoRequest(t *testing.T) {
 	parallel(t)
-	s := openShop(t)
+	s := borrowShop(t)
 	e := s.gather()
 	l := s.everywhere(100)
 	l.awaitMore(s, 100)
 	s.tell("app-d", "reset=3&close_idle=true")
 	l.awaitMore(s, 500)
 	answers := l.stop()
+	s.tell("app-d", "")
 	answers.expectFine(t, 600)
 	said := e.account(answers)
 	said.expectRetries(t, "cut")
@@ -186,7 +187,7 @@ func TestDisconnectedBackendIsEjectedAndReturns(t *testing.T) {
 // connections.
 func TestBackendThatRestartsWithAnotherAddressFailsNoRequest(t *testing.T) {
 	parallel(t)
-	s := openShop(t)
+	s := borrowShop(t)
 	before := s.address("app-d")
 	e := s.gather()
 	l := s.everywhere(100)

@@ -15,7 +15,8 @@ import (
 // The commands that the walk-through in docs/guides/compose.md shows to operators.
 func TestOperatorsSeeTheDashboardMetricsAndExplanations(t *testing.T) {
 	parallel(t)
-	s := openShop(t)
+	s := borrowShop(t)
+	e := s.gather("a")
 	if a := ask(s.at("a", "/one/")); a.err != nil || a.status != http.StatusOK {
 		t.Fatalf("a request is answered %+v", a)
 	}
@@ -32,9 +33,8 @@ func TestOperatorsSeeTheDashboardMetricsAndExplanations(t *testing.T) {
 		t.Errorf("who has the link is answered %q", key)
 	}
 
-	counted := regexp.MustCompile(`(?m)^outrider_requests_total\{cluster="one",code="200"\} [1-9]`)
 	s.eventually("the metrics count the request", func() bool {
-		return counted.MatchString(read(t, http.MethodGet, s.url("pair-a", status, "/metrics"), ""))
+		return e.counted()[`outrider_requests_total{cluster="one",code="200"}`] == 1
 	})
 	if told := s.docker("exec", "sidecar-a", "/outrider", "explain", "GET", "/one/x"); !strings.Contains(told, "one") || !strings.Contains(told, "default.js") {
 		t.Errorf("the explanation is %q", told)

@@ -31,7 +31,7 @@ func (m matrix) of(name string) (state, why string, contested bool) {
 // Only the path from pair-a to app-d is broken.
 func TestOnlyTheSidecarThatCannotReachABackendEjectsIt(t *testing.T) {
 	parallel(t)
-	s := openShop(t)
+	s := borrowShop(t)
 	e := s.gather()
 	a := s.startLoad(60, s.at("a", "/"))
 	others := s.startLoad(60, s.at("b", "/"), s.at("c", "/"))

@@ -16,7 +16,7 @@ const resolveInterval = 5 * time.Second
 // another.
 func TestEachContainerOfAScaledAppGetsItsShare(t *testing.T) {
 	parallel(t)
-	s := openShop(t)
+	s := borrowShop(t)
 	e := s.gather()
 	l := s.everywhere(100)
 	l.awaitMore(s, 100)

@@ -53,7 +53,7 @@ func (s *shop) awaitWhole(started time.Time) time.Duration {
 // SIGKILL: it cannot tell its peers that it leaves.
 func TestKilledSidecarFailsNoRequestThroughItsPeers(t *testing.T) {
 	parallel(t)
-	s := openShop(t)
+	s := borrowShop(t)
 	e := s.gather("a", "c")
 	others := s.startLoad(100, s.at("a", "/one/"), s.at("c", "/one/"), s.at("a", "/"), s.at("c", "/"))
 	others.awaitMore(s, 100)
@@ -71,7 +71,7 @@ func TestKilledSidecarFailsNoRequestThroughItsPeers(t *testing.T) {
 // requests of its own clients.
 func TestPeersAvoidTheAppOfAStoppingSidecar(t *testing.T) {
 	parallel(t)
-	s := openShop(t)
+	s := borrowShop(t)
 	e := s.gather("a", "c")
 	others := s.startLoad(100, s.at("a", "/one/"), s.at("c", "/one/"))
 	others.awaitMore(s, 100)
@@ -103,7 +103,7 @@ func TestPeersAvoidTheAppOfAStoppingSidecar(t *testing.T) {
 // Requests fail while no sidecar listens, and no others.
 func TestRestartOfAllSidecarsFailsRequestsOnlyUntilTheyListen(t *testing.T) {
 	parallel(t)
-	s := openShop(t)
+	s := borrowShop(t)
 	l := s.startLoad(100, s.at("a", "/one/"), s.at("b", "/one/"), s.at("c", "/one/"))
 	l.awaitMore(s, 100)
 	began := time.Now()

@@ -9,7 +9,7 @@ import (
 
 func TestDefaultRuleChoosesTheClusterAndBackendsTakeTurns(t *testing.T) {
 	parallel(t)
-	s := openShop(t)
+	s := borrowShop(t)
 	for _, pair := range pairs {
 		for path, apps := range map[string][]string{
 			"/one/": {"app-a", "app-b"}, "/one/x?y=z": {"app-a", "app-b"},
@@ -35,7 +35,7 @@ const (
 
 func TestKilledBackendFailsNoRequestWithGossip(t *testing.T) {
 	parallel(t)
-	deadBackend(t, openShop(t), "with gossip", turnAwayTogether)
+	deadBackend(t, borrowShop(t), "with gossip", turnAwayTogether)
 }
 
 func TestKilledBackendFailsNoRequestWithoutGossip(t *testing.T) {

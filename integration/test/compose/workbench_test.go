@@ -32,6 +32,9 @@ type workbench struct {
 	app      string
 	projects atomic.Int64
 	building sync.Mutex // held while a test makes an image that others may need too
+
+	spare     chan *shop // running projects that no test uses
+	temporary string     // a folder
 }
 
 // marked is the prefix of all names that a run creates; the process ID follows it.
@@ -50,7 +53,7 @@ func newWorkbench() (*workbench, error) {
 	if _, err := try("docker", "version", "--format", "{{.Server.Version}}"); err != nil {
 		return nil, fmt.Errorf(noEngine, err)
 	}
-	b := &workbench{top: top}
+	b := &workbench{top: top, spare: make(chan *shop, 3)}
 	switch {
 	case runs("docker", "compose", "version"):
 		b.compose = []string{"docker", "compose"}
@@ -62,7 +65,8 @@ func newWorkbench() (*workbench, error) {
 	b.outrider = fmt.Sprintf("%s%d:outrider", marked, os.Getpid())
 	b.app = fmt.Sprintf("%s%d:app", marked, os.Getpid())
 	b.sweep(func(pid int) bool { return syscall.Kill(pid, 0) == syscall.ESRCH })
-	return b, nil
+	b.temporary, err = os.MkdirTemp("", marked)
+	return b, err
 }
 
 // pinnedCompose returns the command that make pinned-compose builds.
@@ -110,6 +114,7 @@ func (b *workbench) command(ctx context.Context, tool, env []string, arguments .
 // begins with.
 func (b *workbench) clear() {
 	b.sweep(func(pid int) bool { return pid == os.Getpid() })
+	os.RemoveAll(b.temporary)
 	stages, _ := try("docker", "image", "ls", "--quiet", "--filter", "dangling=true", "--filter", "label=outrider.stage=build")
 	for i, id := range strings.Fields(stages) { // the newest comes first
 		if i > 1 {
