@@ -101,3 +101,12 @@ func TestAChangeOfAPrototypeThatMayBeBypassedCausesAWarning(t *testing.T) {
 		expectWarning(t, route(change+"; return 'one'"), want)
 	}
 }
+
+func TestAFinalDotIsFoundThroughAVariable(t *testing.T) {
+	for _, code := range []string{
+		"const host = req.headers.get('host'); if (host === »'a.example.')",
+		"const { origin } = req; if (origin === »'http://a.example.')",
+	} {
+		expectWarning(t, route(code+" return 'two'; return 'one'"), "without its final dot")
+	}
+}

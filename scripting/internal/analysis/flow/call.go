@@ -185,7 +185,7 @@ func (g *Graph) callBuiltin(e *ast.CallExpression, arguments []*cell, result *ce
 			g.passUnordered(v, 0, arguments[1:])
 			g.passToArguments(v, arguments[1:])
 			g.add(result, Value{Kind: Unknown})
-		case v.Kind == Unknown, v.Kind == URL, v.Kind == Host, v.Kind == IP, v.Kind == Listener, v.Kind == LowerPath:
+		case v.Kind == Unknown, v.Kind == URL, v.Kind == Origin, v.Kind == Host, v.Kind == IP, v.Kind == Listener, v.Kind == LowerPath:
 			g.flow(g.mix(given), result)
 		case v.Kind == Variable, v.Kind == Defined: // as in ctx.env.NAME?.trim()
 			g.add(result, v)

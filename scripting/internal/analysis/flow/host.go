@@ -31,7 +31,7 @@ type hostMember struct {
 //nolint:gochecknoglobals // immutable table
 var hostProperties = map[hostMember]Kind{
 	{Request, "method"}: Method, {Request, "host"}: Host, {Request, "ip"}: IP, {Request, "path"}: Path, {Request, "cleanPath"}: CleanPath,
-	{Request, "url"}: URL, {Request, "listener"}: Listener, {Request, "headers"}: Lookup, {Request, "query"}: Lookup, {Request, "cookies"}: Lookup, {Reply, "headers"}: Lookup,
+	{Request, "url"}: URL, {Request, "origin"}: Origin, {Request, "listener"}: Listener, {Request, "headers"}: Lookup, {Request, "query"}: Lookup, {Request, "cookies"}: Lookup, {Reply, "headers"}: Lookup,
 	{Context, "env"}: Env, {Context, "data"}: Fixed, {Context, "now"}: Fixed, {Unknown, "env"}: MaybeEnv,
 }
 
