@@ -23,13 +23,13 @@ func (c *Cassette) Leaks() (all []error) {
 	places := make(map[leak][]int)
 	for i, e := range c.saved.entries {
 		headroom.Pace(bodyCopies*weightOf(e.text), func() {
-			for l := range c.rules.leaksOf(e) {
+			for l := range c.rules.leaksOf(e, c.saved.creator != nil) {
 				places[l] = append(places[l], i+1)
 			}
 		})
 	}
 	for _, l := range slices.SortedFunc(maps.Keys(places), func(a, b leak) int { return strings.Compare(a.what, b.what) }) {
-		message := fmt.Sprintf("%s: %s is readable in %s; record again, and if the file was shared, replace the secret at its provider",
+		message := fmt.Sprintf("%s: %s is readable in %s; delete the file, and record again; if it was shared, replace the secret at its provider",
 			c.options.File, l.what, entryNumbers(places[l]))
 		if l.name != "" {
 			message += fmt.Sprintf(`; if it is no secret, add "!%s" to redact`, l.name)
@@ -42,12 +42,15 @@ func (c *Cassette) Leaks() (all []error) {
 // leak describes a secret without its value.
 type leak struct {
 	what string
-	name string // by which Options.Redact exempts it; "" for a variable
+	name string // of a header, by which Options.Redact exempts it
 }
 
 // leaksOf returns the secrets in an entry, as far as it can be read.
-func (r *rules) leaksOf(e *entry) map[leak]bool {
+func (r *rules) leaksOf(e *entry, inExport bool) map[leak]bool {
 	stored, _ := r.load(e) // Unplayable reports these errors
+	if stored.Started == "" {
+		return nil // the values of a stub are made up
+	}
 	request, _ := stored.request()
 	response, _ := stored.plainResponse()
 	request, response = cmp.Or(request, new(Request)), cmp.Or(response, new(Response))
@@ -59,12 +62,13 @@ func (r *rules) leaksOf(e *entry) map[leak]bool {
 			found[leak{what: "the value of " + name}] = true
 		}
 	}
-	if !e.isOlder() || stored.Started == "" { // the recorder has applied the rules below, or the values of a stub are made up
+	// The recorder has applied the rules below to its own version. In an export they would find only a few of the credentials.
+	if !e.isOlder() || inExport && e.version == 0 {
 		return found
 	}
 	names := r.names.WithCompared(varyOf(response))
 	if names.HasPathToken(decoded) {
-		found[leak{"the token in the path of a bot or webhook", "token"}] = true
+		found[leak{what: "the token in the path of a bot or webhook"}] = true
 	}
 	for _, f := range request.Header {
 		if names.HasKey(f.Name, f.Value) {

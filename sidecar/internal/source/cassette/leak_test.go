@@ -27,7 +27,7 @@ func TestSecretsThatAFileHasAreNamedWithoutTheirValues(t *testing.T) {
 	for name, row := range map[string]struct{ kind, request, response, redact, want string }{
 		"a variable in JSON":         {older, plain, body(fmt.Sprintf(`{"echo": %q}`, listed)), "", "the value of LONG"},
 		"a variable in base64":       {older, plain, encoded, "", "the value of LONG"},
-		"a variable in a stub":       {stub, sending("X-Shop", listed), body(""), "", "the value of LONG"},
+		"a variable in a stub":       {stub, sending("X-Shop", listed), body(""), "", ""},
 		"a variable in another copy": {older, plain + fmt.Sprintf(`, "queryString": [{"value": %q}]`, listed), body(""), "", "the value of LONG"},
 		"a short dummy":              {older, plain, body("a dummy-key"), "", ""},
 		"a key":                      {older, sending("X-Shop-Key", key), body(""), "", inHeader},
@@ -52,6 +52,15 @@ func TestSecretsThatAFileHasAreNamedWithoutTheirValues(t *testing.T) {
 		if strings.Contains(got, "MadeUp") {
 			t.Errorf("%s: the message has the secret: %s", name, got)
 		}
+	}
+}
+
+func TestTheHeadersOfAnExportAreNotJudged(t *testing.T) {
+	t.Parallel()
+	file := write(t, t.TempDir(), "a.har", `{"log": {"creator": {"name": "WebInspector"}, "entries": [{"startedDateTime": "2025-01-01T00:00:00.000Z",
+		"request": {"method": "GET", "url": "/", "headers": [{"name": "X-Site-Key", "value": "MadeUp7MadeUp7MadeUp7MadeUp7MadeUp7"}]}, "response": {"status": 200}}]}}`)
+	if leaks := open(t, Options{File: file, Mode: Play}).Leaks(); leaks != nil {
+		t.Error(leaks)
 	}
 }
 
