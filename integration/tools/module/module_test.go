@@ -72,7 +72,7 @@ func TestAPublishedCopyCanBeInstalledFromItsRepository(t *testing.T) {
 	install := exec.Command("go", "install", path+"/sidecar/outrider@latest")
 	install.Dir = programs
 	install.Env = append(os.Environ(), "GOBIN="+programs, "GOMODCACHE="+modules, "CGO_ENABLED=0",
-		"GOFLAGS=-trimpath -modcacherw '-gcflags=all=-dwarf=false -l' -gcflags=std=", "GOGC=400", // only to compile faster
+		"GOFLAGS=-trimpath -modcacherw '-gcflags=all=-dwarf=false -l' -gcflags=std=-dwarf=false", "GOGC=400", // shares compiled libraries with make test
 		"GOPROXY=file://"+shell(t, "", nil, "go", "env", "GOMODCACHE")+"/cache/download,direct", "GOSUMDB=off",
 		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url."+published+".insteadOf", "GIT_CONFIG_VALUE_0=https://"+path)
 	install.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
