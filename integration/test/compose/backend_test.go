@@ -24,7 +24,7 @@ services:
 // override writes a further compose file and returns its path.
 func override(t *testing.T, text string) string {
 	t.Helper()
-	file := filepath.Join(t.TempDir(), "override.yaml")
+	file := filepath.Join(bench.folder(t), "override.yaml")
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -34,7 +34,7 @@ type workbench struct {
 	building sync.Mutex // held while a test makes an image that others may need too
 
 	spare     chan *shop // running projects that no test uses
-	temporary string     // a folder
+	temporary string     // has the results of folder
 }
 
 // marked is the prefix of all names that a run creates; the process ID follows it.
@@ -67,6 +67,16 @@ func newWorkbench() (*workbench, error) {
 	b.sweep(func(pid int) bool { return syscall.Kill(pid, 0) == syscall.ESRCH })
 	b.temporary, err = os.MkdirTemp("", marked)
 	return b, err
+}
+
+// folder returns a new folder for the files of a project, which outlasts the test's own folders.
+func (b *workbench) folder(t *testing.T) string {
+	t.Helper()
+	folder, err := os.MkdirTemp(b.temporary, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return folder
 }
 
 // pinnedCompose returns the command that make pinned-compose builds.
