@@ -16,6 +16,9 @@ const (
 	defaultCountWait = 2 * time.Second
 	maxCountWait     = time.Minute
 	countInterval    = 5 * time.Millisecond // between two looks at the record
+	// Under steady traffic, a request is often on its way to a backend just when the time is over. An assertion
+	// waits this much longer for a moment without one.
+	unlistedWait = 2 * time.Second
 
 	maxOthers = 10
 )
@@ -96,13 +99,16 @@ func (a *api) await(ctx context.Context, found *tally) (*RequestsStatus, error) 
 		err = cmp.Or(CheckCluster(want.Cluster, e.Clusters), CheckHostPattern(want.Host, e.Clusters))
 	}
 	found.cleared = e.Cleared
+	lastLook := time.Now().Add(want.Timeout + unlistedWait)
 	for over := false; err == nil; e, err = evidenceOf(a.sidecar, found.last) {
 		found.add(&e)
-		if s, err := found.verdict(over); s != nil || err != nil {
+		s, doubt := found.verdict(over)
+		mayClear := errors.Is(doubt, errUnlisted) && time.Now().Before(lastLook)
+		if s != nil || doubt != nil && !mayClear {
 			if s != nil && found.found()+len(s.InProgress) == 0 && e.Bypass != nil {
 				s.Warning = e.Bypass(want.Cluster, want.Host)
 			}
-			return s, err
+			return s, doubt
 		}
 		select {
 		case <-look.C:

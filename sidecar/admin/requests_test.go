@@ -1,14 +1,18 @@
 package admin
 
 import (
+	"errors"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/faketime"
 )
 
 // seen returns requests that began now and a minute ago.
@@ -50,6 +54,33 @@ func TestAnAssertionReturnsWhenItsRequestsHaveArrived(t *testing.T) {
 	s, err := running.Requests(t.Context(), url.Values{"count": {"3"}, "timeout": {"1m"}})
 	if err != nil || s.Error != "" || len(s.Requests) != 3 {
 		t.Errorf("%+v, %v", s, err)
+	}
+}
+
+// busySidecar has a request in progress whose cluster is not known, until a time.
+type busySidecar struct {
+	far
+	until time.Time
+}
+
+func (b *busySidecar) Evidence(uint64) (Evidence, error) {
+	e := Evidence{Finished: slices.Values([]SeenRequest{}), Lost: new(Loss)}
+	if time.Now().Before(b.until) {
+		e.Unlisted = map[string]int{"": 1}
+	}
+	return e, nil
+}
+
+func TestAnAssertionOfNoneWaitsBrieflyForRequestsInProgress(t *testing.T) {
+	for busy, refusal := range map[time.Duration]error{time.Minute + time.Second: nil, time.Hour: errUnlisted} {
+		faketime.Test(t, func(t *testing.T) {
+			want, _ := parseAssertion("cluster=app&count=0&timeout=1m")
+			a := &api{sidecar: &busySidecar{until: time.Now().Add(busy)}}
+			s, err := a.await(t.Context(), &tally{want: want, matches: matches{copies: &a.copies}})
+			if !errors.Is(err, refusal) || err == nil && s.Error != "" {
+				t.Errorf("busy for %v: %+v, %v", busy, s, err)
+			}
+		})
 	}
 }
 
