@@ -42,7 +42,10 @@ func (c *Certificates) startDomain(name string, s Settings) *domain {
 		Logger: logger, RenewCheckInterval: c.options.RenewCheckInterval,
 		GetConfigForCert: func(certmagic.Certificate) (*certmagic.Config, error) { return d.config, nil },
 	})
-	d.config = certmagic.New(d.cache, certmagic.Config{Logger: logger, Storage: adviceStorage{d.storage}, OCSP: certmagic.OCSPConfig{DisableStapling: true}, OnEvent: d.onEvent})
+	d.config = certmagic.New(d.cache, certmagic.Config{
+		Logger: logger, Storage: adviceStorage{d.storage}, OCSP: certmagic.OCSPConfig{DisableStapling: true}, OnEvent: d.onEvent,
+		KeySource: certmagic.StandardKeyGenerator{KeyType: certmagic.P256}, // a handshake signs much more slowly with the default, P-384
+	})
 	d.issuer = newIssuer(ctx, d.config, name, s)
 	d.config.Issuers = []certmagic.Issuer{d.issuer}
 	d.file = d.storage.path(certmagic.StorageKeys.SiteCert(d.issuer.IssuerKey(), name))
