@@ -273,6 +273,8 @@ func (s *Script) addRuntime() bool {
 
 // buildPermanent creates the permanent runtimes when the script is loaded. It leaves room for one more, as a trial needs.
 func (s *Script) buildPermanent(job *headroom.Job) error {
+	s.pool.building.Add(1) // keeps the watchdog from adding a runtime between two of these
+	defer s.pool.building.Add(-1)
 	each := runtimeMemory + s.source.Tokens*srcfile.RuntimeMemory
 	for i := range s.pool.permanent {
 		job.Grow(each)
