@@ -9,6 +9,8 @@ import (
 	"os/signal"
 	"syscall"
 	"testing"
+
+	"outrider/integration/testkit/scripttest"
 )
 
 func TestMain(m *testing.M) { os.Exit(run(m)) }
@@ -44,4 +46,13 @@ func parallel(t *testing.T) {
 	if !measuring() {
 		t.Parallel()
 	}
+}
+
+// scriptTimeout returns the script.timeout of sidecars under load. Only a measurement has the default, because a busy
+// machine can stall a container for longer.
+func scriptTimeout() string {
+	if measuring() {
+		return "100ms"
+	}
+	return scripttest.Timeout.String()
 }

@@ -25,7 +25,9 @@ services:
     ports: ["127.0.0.1:0:8081"]
 
   sidecar-a: &sidecar
-    environment: { OUTRIDER_SCRIPT__RECORD: "5000" }  # all requests of a test
+    environment:
+      OUTRIDER_SCRIPT__RECORD: "5000"                 # all requests of a test
+      OUTRIDER_SCRIPT__TIMEOUT: ${SCRIPT_TIMEOUT}
     healthcheck: *checks
     depends_on:                                       # so that no test begins with failed checks
       app-a: &started { condition: service_started }
