@@ -35,7 +35,7 @@ func newClient(ctx context.Context, from, url string) client {
 		})
 	}}
 	return client{url: url, Transport: &http.Transport{
-		TLSClientConfig: &tls.Config{RootCAs: certificate.Pool(), CurvePreferences: []tls.CurveID{tls.X25519}},
+		TLSClientConfig: &tls.Config{RootCAs: roots, CurvePreferences: []tls.CurveID{tls.X25519}},
 		DialContext: func(_ context.Context, network, address string) (net.Conn, error) {
 			conn, err := dialer.DialContext(ctx, network, address)
 			if err == nil {
