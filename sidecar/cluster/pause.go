@@ -18,8 +18,12 @@ func (c *Cluster) SetPause(p *Pause) {
 	c.rotate(time.Now())
 }
 
-// Pause returns the present pause, or nil.
-func (c *Cluster) Pause() *Pause { return c.pause.Load() }
+// Pause returns the present pause, or nil. It takes the lock, so that a later Pick agrees with it.
+func (c *Cluster) Pause() *Pause {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.pause.Load()
+}
 
 // paused returns a rotation that chooses no backend. The backends count as usable if requests wait
 // for them.
