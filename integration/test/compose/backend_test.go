@@ -113,7 +113,7 @@ func TestErrorResponsesAreForwardedAndEjectNoBackend(t *testing.T) {
 // those that they have.
 func TestBackendThatResetsConnectionsFailsNoRequest(t *testing.T) {
 	parallel(t)
-	s := borrowShop(t)
+	s := openShop(t) // the resets may leave app-d ejected, so no other test gets these containers
 	e := s.gather()
 	l := s.everywhere(100)
 	l.awaitMore(s, 100)
