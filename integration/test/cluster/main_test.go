@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"outrider/integration/testkit/testcache"
 )
 
 const node = "node/node.sh"
@@ -27,6 +29,7 @@ var (
 var tag = "t" + strings.ToLower(rand.Text()[:8])
 
 func TestMain(m *testing.M) {
+	testcache.Disable()
 	flag.Parse()
 	if err := run(m); err != nil {
 		fmt.Fprintln(os.Stderr, err)

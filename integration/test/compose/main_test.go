@@ -11,9 +11,13 @@ import (
 	"testing"
 
 	"outrider/integration/testkit/scripttest"
+	"outrider/integration/testkit/testcache"
 )
 
-func TestMain(m *testing.M) { os.Exit(run(m)) }
+func TestMain(m *testing.M) {
+	testcache.Disable()
+	os.Exit(run(m))
+}
 
 func run(m *testing.M) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)

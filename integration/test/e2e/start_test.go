@@ -15,7 +15,7 @@ func TestAStartCollectsNoGarbageBeforeItsFirstResponse(t *testing.T) {
 	s.write("route.js", "function route(req) { return { cluster: new URL(req.url).pathname.slice(1) }; }")
 	s.write("outrider.yaml", fmt.Sprintf("listen: %q\nstatus: { listen: '' }\nadmin: { listen: '' }\nscript: { file: route.js }\nclusters: { one: { backends: [%q] } }",
 		s.address, newBackend(t, "one").address))
-	command := exec.Command(binary, "run")
+	command := exec.Command(outrider.Path(t), "run")
 	command.Dir, command.Env, command.Stderr = s.folder, append(s.environment(), "GODEBUG=gctrace=1"), &s.log
 	program.Serve(t, command)
 	s.awaitLog("serving requests")

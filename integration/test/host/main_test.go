@@ -8,12 +8,15 @@ import (
 	"os"
 	"os/exec"
 	"testing"
+
+	"outrider/integration/testkit/testcache"
 )
 
 // roleVariable says what this binary is inside the machine: "tests" or "app". It is unset outside.
 const roleVariable = "HOST_TEST_ROLE"
 
 func TestMain(m *testing.M) {
+	testcache.Disable()
 	flag.Parse()
 	var err error
 	switch os.Getenv(roleVariable) {

@@ -9,6 +9,8 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"outrider/integration/testkit/testcache"
 )
 
 const (
@@ -18,6 +20,7 @@ const (
 )
 
 func TestMain(m *testing.M) {
+	testcache.Disable()
 	switch os.Getenv(roleVariable) {
 	case "guest":
 		runGuest(m)

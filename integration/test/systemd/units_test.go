@@ -19,7 +19,7 @@ func TestTheUnitsAreWellFormed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		text = bytes.ReplaceAll(text, []byte("/usr/local/bin/outrider"), []byte(binary))
+		text = bytes.ReplaceAll(text, []byte("/usr/local/bin/outrider"), []byte(outrider.Path(t)))
 		if err := os.WriteFile(filepath.Join(folder, name), text, 0o600); err != nil {
 			t.Fatal(err)
 		}
