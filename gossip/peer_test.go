@@ -9,11 +9,13 @@ import (
 
 	"github.com/hashicorp/memberlist"
 	"pgregory.net/rapid"
+
+	testseed "outrider/integration/testkit/seed"
 )
 
 func TestLaterFieldsOnlyAppendToTheMetadata(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		text := strings.Repeat("x", rapid.IntRange(0, MaxInfo).Draw(t, "length"))
 		plain := metadata{observer: 7, started: time.UnixMilli(8), info: Info{Version: text, Script: text, Config: text, Fronts: text}}
 		if rapid.Bool().Draw(t, "has a service") {

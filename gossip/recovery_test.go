@@ -9,6 +9,8 @@ import (
 
 	"github.com/hashicorp/memberlist"
 	"pgregory.net/rapid"
+
+	testseed "outrider/integration/testkit/seed"
 )
 
 func meshOf(conf *memberlist.Config) *Mesh { return (*Mesh)(conf.Delegate.(*delegate)) }
@@ -177,7 +179,7 @@ func TestGreetingRoundTrips(t *testing.T) {
 		ip, _ := netip.AddrFromSlice(rapid.SliceOfN(rapid.Byte(), size, size).Draw(t, "ip"))
 		return netip.AddrPortFrom(ip, rapid.Uint16().Draw(t, "port"))
 	})
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		g := greeting{to: address.Draw(t, "to"), owner: rapid.StringN(0, -1, 109).Draw(t, "owner")}
 		if g.owner == "" {
 			g.replyTo = address.Draw(t, "reply to")

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	testseed "outrider/integration/testkit/seed"
 )
 
 const (
@@ -46,7 +48,7 @@ func history(t *rapid.T) []Claim {
 
 func TestMergingIsCommutativeAndIdempotent(t *testing.T) {
 	now := time.Now()
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		claims := history(t)
 		inOrder, shuffled := admitting(alice, bob), admitting(alice, bob)
 		for _, c := range claims {
@@ -62,7 +64,7 @@ func TestMergingIsCommutativeAndIdempotent(t *testing.T) {
 
 func TestMergingIsAssociative(t *testing.T) {
 	now := time.Now()
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		claims := history(t)
 		cut := rapid.IntRange(0, len(claims)).Draw(t, "cut")
 		direct, left, right := admitting(alice, bob), admitting(alice, bob), admitting(alice, bob)
@@ -108,7 +110,7 @@ func same(t interface{ Fatalf(string, ...any) }, a, b *store, now time.Time) {
 }
 
 func TestAgesNeverShrinkOverRelays(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		now := time.Now()
 		c, elapsed := down(alice, 1, "a"), time.Duration(0)
 		for range rapid.IntRange(1, 20).Draw(t, "relays") {
@@ -137,7 +139,7 @@ func TestStoreDeliversOnlyNecessaryUpdates(t *testing.T) {
 	now := time.Now()
 	told := map[register]Claim{}
 	s := admitting(alice, bob)
-	rapid.Check(t, func(t *rapid.T) {
+	testseed.Check(t, func(t *rapid.T) {
 		now = now.Add(time.Hour) // of the check before, nothing is left
 		s = admitting(alice, bob)
 		clear(told)

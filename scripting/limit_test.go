@@ -6,9 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"outrider/scripting/internal/call/decision"
-
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/seed"
+	"outrider/scripting/internal/call/decision"
 )
 
 func TestInvalidLimitsFail(t *testing.T) {
@@ -77,7 +78,7 @@ func TestANumberIsTheSameKeyAsItsText(t *testing.T) {
 func TestAPeriodIsAMultipleOfItsUnit(t *testing.T) {
 	s := load(t, "function route(req) { return { cluster: 'one', limit: [null, { rate: req.headers.rate }, undefined, { rate: '1/s' }] } }")
 	units := map[string]time.Duration{"s": time.Second, "min": time.Minute, "h": time.Hour, "day": 24 * time.Hour}
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		count, times := rapid.IntRange(1, 1_000_000).Draw(t, "count"), rapid.IntRange(0, 1000).Draw(t, "times")
 		unit := rapid.SampledFrom([]string{"s", "min", "h", "day"}).Draw(t, "unit")
 		d, period := s.Route(get("/").with("rate", fmt.Sprintf("%d/%d%s", count, times, unit))), time.Duration(times)*units[unit]

@@ -5,9 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"outrider/scripting/internal/call/decision"
-
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/seed"
+	"outrider/scripting/internal/call/decision"
 )
 
 const invalidDecision = "returning this fails the request: "
@@ -112,7 +113,7 @@ func TestTheCheckAtLoadAgreesWithTheRunTime(t *testing.T) {
 			}
 		}
 	}
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		parts := rapid.SliceOfN(rapid.SampledFrom(decisionParts), 0, 4).Draw(t, "parts")
 		literal := hideSome("{ "+strings.Join(parts, ", ")+" }", func() bool { return false })
 		if warns, fails := check(literal); warns != fails {

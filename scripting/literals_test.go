@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/seed"
 )
 
 // A grammar has the alternatives for each symbol, such as <text>. The first one must not be recursive.
@@ -133,7 +135,7 @@ func TestAvoidingObjectsChangesNoBehaviour(t *testing.T) {
 		"URLs":     {urlScripts, func(o *Options) { o.plainURLs = true }},
 	} {
 		t.Run(name, func(outer *testing.T) {
-			rapid.Check(outer, func(t *rapid.T) {
+			seed.Check(outer, func(t *rapid.T) {
 				code, traced := c.scripts.expand(t, "<script>", 6), rapid.Bool().Draw(t, "traced")
 				trace := func(o *Options) { o.TraceReturns = traced }
 				if got, want := behaviourOf(outer, code, trace), behaviourOf(outer, code, trace, c.plain); got != want {

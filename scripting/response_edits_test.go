@@ -5,9 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"outrider/scripting/internal/call/decision"
-
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/seed"
+	"outrider/scripting/internal/call/decision"
 )
 
 // editedBy returns the decision of a script with these responseEdits.
@@ -105,7 +106,7 @@ func TestInvalidResponseEditsAreExplained(t *testing.T) {
 
 func TestARewrittenPathNeverLeadsToAnotherHost(t *testing.T) {
 	d := editedBy(t, "{ location: { '/a': '/', '/': '/a/' }, cookiePath: { '/a': '/' }, cookieAttributes: 'Secure' }")
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		sent := "/a" + rapid.StringOf(rapid.RuneFrom([]rune(`/\a.?#;=@:`))).Draw(t, "rest")
 		got := d.EditResponse(302, [][2]string{{"Location", sent}, {"Set-Cookie", "a=1; Path=" + sent}}, "shop.example")
 		if u, err := url.Parse(strings.ReplaceAll(got[0][1], `\`, "/")); err != nil || u.Host != "" || !strings.HasPrefix(u.Path, "/") {

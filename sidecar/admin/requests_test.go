@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"outrider/integration/testkit/faketime"
+	"outrider/integration/testkit/seed"
 )
 
 // seen returns requests that began now and a minute ago.
@@ -130,7 +131,7 @@ func TestInvalidParametersOfAnAssertionAreExplained(t *testing.T) {
 }
 
 func TestAPathPatternMatchesLikeARegularExpression(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		pattern, path := rapid.StringMatching("[ab/*]{0,8}").Draw(t, "pattern"), rapid.StringMatching("[ab/]{0,8}").Draw(t, "path")
 		want := regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(pattern), `\*`, ".*") + "$").MatchString(path)
 		if got := MatchPath(pattern, path); got != want {

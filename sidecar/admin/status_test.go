@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/seed"
 )
 
 func TestStatusIsTheJSONThatIsDocumented(t *testing.T) {
@@ -125,7 +127,7 @@ func TestListsAreNeverNull(t *testing.T) {
 }
 
 func TestAStatusSurvivesJSON(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		before := anyStatus().Draw(t, "status").withEmptyLists()
 		text, err := json.Marshal(before)
 		if err != nil {

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/seed"
 )
 
 func TestNewTokensAreLongAndDiffer(t *testing.T) {
@@ -127,7 +129,7 @@ func TestATokenThatWasReadPassesTheCheck(t *testing.T) {
 		return serve(t, Handler(Options{Sidecar: &far{}, Token: token, Log: silent()}))
 	}
 	path := filepath.Join(t.TempDir(), "token")
-	rapid.Check(t, func(r *rapid.T) {
+	seed.Check(t, func(r *rapid.T) {
 		written := rapid.StringOfN(rapid.RuneFrom([]rune("aZ09-._~+/= \n\tä\x00")), 1, 12, -1).Draw(r, "file")
 		if err := os.WriteFile(path, []byte(written), 0o600); err != nil {
 			r.Fatal(err)

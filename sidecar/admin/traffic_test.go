@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/seed"
 )
 
 func TestAFilterMatchesIfAllItsPartsMatch(t *testing.T) {
@@ -22,7 +24,7 @@ func TestAFilterMatchesIfAllItsPartsMatch(t *testing.T) {
 }
 
 func TestStatusFilterMatchesACodeOrItsClass(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		status := rapid.IntRange(0, 999).Draw(t, "status")
 		want := fmt.Sprintf("%03d", status)
 		if !isStatus(want, status) || !isStatus(want[:1]+"xx", status) || !isStatus("xxx", status) {

@@ -30,7 +30,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	_ = flag.Set("test.parallel", "8") // as in make test, because most tests wait
+	_ = flag.Set("test.parallel", "8") // most tests wait
 	if os.Getenv(asBackend) != "" {
 		beBackend()
 		return

@@ -10,9 +10,10 @@ import (
 	"testing"
 	"unsafe"
 
-	"outrider/sidecar/netaddr"
-
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/seed"
+	"outrider/sidecar/netaddr"
 )
 
 func newCluster(t testing.TB, weights ...int) *Cluster {
@@ -60,7 +61,7 @@ func TestPickTakesTurnsAmongTheUsable(t *testing.T) {
 }
 
 func TestSharesAndSpacingHoldForAnyWeightsAndAnyDeadSubset(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		few := rapid.IntRange(1, 4)
 		weights := rapid.SliceOfN(rapid.OneOf(few, rapid.IntRange(1, 1000)), 1, 12).Draw(t, "weights")
 		dead := rapid.SliceOfN(rapid.Bool(), len(weights), len(weights)).Draw(t, "dead")
@@ -117,7 +118,7 @@ func TestSharesAndSpacingHoldForAnyWeightsAndAnyDeadSubset(t *testing.T) {
 }
 
 func TestRetriesReachEveryUsableBackendOnce(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		weights := rapid.SliceOfN(rapid.IntRange(1, 50), 1, 12).Draw(t, "weights")
 		states := rapid.SliceOfN(rapid.SampledFrom([]State{Up, Suspect, Down}), len(weights), len(weights)).Draw(t, "states")
 		try := rapid.Bool().Draw(t, "try when all down")

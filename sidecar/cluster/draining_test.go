@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/seed"
 )
 
 func TestDrainingBackendsArePickedLastAndNeverExcluded(t *testing.T) {
@@ -46,7 +48,7 @@ func TestSuspectsAreWeighedAmongBackendsThatDoNotDrain(t *testing.T) {
 }
 
 func TestKeysLeaveADrainingBackendAndComeBack(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		c := New("one", &Policy{}, rand.New(rand.NewPCG(1, 2)))
 		weights := rapid.SliceOfN(rapid.IntRange(1, 9), 2, 8).Draw(t, "weights")
 		c.SetMembers(members(weights...))

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/seed"
 )
 
 func TestSmoothSpreadsTurnsLikeNginx(t *testing.T) {
@@ -16,7 +18,7 @@ func TestSmoothSpreadsTurnsLikeNginx(t *testing.T) {
 }
 
 func TestACycleGivesEachExactlyItsWeight(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		weights := rapid.SliceOfN(rapid.IntRange(1, 60), 1, 12).Draw(t, "weights")
 		turns := make([]int, len(weights))
 		for _, who := range smooth(weights) {
@@ -29,7 +31,7 @@ func TestACycleGivesEachExactlyItsWeight(t *testing.T) {
 }
 
 func TestReduceKeepsTheSharesAndTheBound(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		weights := rapid.SliceOfN(rapid.IntRange(1, 1<<40), 1, 40).Draw(t, "weights")
 		const limit = 1 << 14
 		reduced := reduce(weights, limit)
@@ -64,7 +66,7 @@ func TestReduceDividesWeightsByTheirGCD(t *testing.T) {
 }
 
 func TestTheOrderOfTurnsIsThatOfThePlainAlgorithm(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		weights := rapid.SliceOfN(rapid.IntRange(1, 9), 1, 20).Draw(t, "weights")
 		if got, want := smooth(weights), plainlySmooth(weights); !slices.Equal(got, want) {
 			t.Fatalf("%v, want %v", got, want)

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/seed"
 )
 
 func TestStreakTurnsAfterRiseAndFall(t *testing.T) {
@@ -32,7 +34,7 @@ func TestStreakTurnsAfterRiseAndFall(t *testing.T) {
 }
 
 func TestStreakCountsOnlyTheLastRun(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		s := Streak{Rise: rapid.IntRange(1, 5).Draw(t, "rise"), Fall: rapid.IntRange(1, 5).Draw(t, "fall")}
 		down, run := false, 0 // the slow way: count the results in a row
 		last := true

@@ -117,7 +117,7 @@ func finalOf(ref *reference, wire, method string) (*message, error) {
 // visible truncation, and never a part of another response.
 func FuzzResponseStreams(f *testing.F) {
 	for i := range sweep.Size(16, 48) {
-		f.Add(seed(100 + i))
+		f.Add(noise(100 + i))
 	}
 	f.Fuzz(func(t *testing.T, choices []byte) {
 		over(t, func(t *testing.T) { tryResponses(t, &dice{choices}) })

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/seed"
 )
 
 func TestTheVisitorsElementIsFoundInAnySpelling(t *testing.T) {
@@ -30,7 +32,7 @@ func TestTheVisitorsElementIsFoundInAnySpelling(t *testing.T) {
 func TestNoTextOfTheVisitorHidesTheElementOfAProxy(t *testing.T) {
 	pieces := rapid.SliceOf(rapid.SampledFrom([]string{`"`, `\`, ",", ";", " ", "host=", "for=192.0.2.1"}))
 	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`)
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		host := `;host="` + escape.Replace(strings.Join(pieces.Draw(t, "host"), "")) + `"`
 		want := "for=192.0.2.1" + host
 		list := strings.Join(pieces.Draw(t, "sent"), "") + ", " + want + ", for=10.0.0.1" + host

@@ -236,15 +236,15 @@ func over(t *testing.T, test func(t *testing.T)) {
 // malformed request.
 func FuzzRequestStreams(f *testing.F) {
 	for i := range sweep.Size(16, 48) {
-		f.Add(seed(i))
+		f.Add(noise(i))
 	}
 	f.Fuzz(func(t *testing.T, choices []byte) {
 		over(t, func(t *testing.T) { tryRequests(t, &dice{choices}) })
 	})
 }
 
-// seed returns pseudorandom bytes that are the same in each run.
-func seed(i int) []byte {
+// noise returns pseudorandom bytes that are the same in each run.
+func noise(i int) []byte {
 	b, x := make([]byte, 96), uint32(i*2654435761+12345)
 	for j := range b {
 		x ^= x << 13

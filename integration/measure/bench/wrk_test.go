@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/seed"
 )
 
 const calmReport = `Running 4s test @ http://127.0.0.1:41017/one/bench
@@ -74,7 +76,7 @@ func TestWrkReportWithAnUnreadableFigureIsRefused(t *testing.T) {
 }
 
 func TestWrkReportOfAnyFiguresIsReadBack(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		requests := rapid.IntRange(0, 1e9).Draw(t, "requests")
 		hundredths := rapid.IntRange(100, 9999).Draw(t, "hundredths")
 		unit := rapid.SampledFrom([]string{"us", "ms", "s", "m"}).Draw(t, "unit")

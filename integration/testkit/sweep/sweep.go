@@ -4,8 +4,11 @@ package sweep
 
 import "os"
 
+// Variable is the name of the environment variable that asks for all inputs.
+const Variable = "TEST_SWEEP"
+
 // Full reports whether tests try all their inputs.
-func Full() bool { return os.Getenv("TEST_SWEEP") != "" } //nolint:forbidigo // only tests call this
+func Full() bool { return os.Getenv(Variable) != "" } //nolint:forbidigo // only tests call this
 
 // Size returns full in a full sweep, and sample otherwise.
 func Size[T any](sample, full T) T {

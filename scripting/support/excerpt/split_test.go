@@ -7,13 +7,14 @@ import (
 
 	"pgregory.net/rapid"
 
+	"outrider/integration/testkit/seed"
 	"outrider/scripting"
 	"outrider/scripting/cases"
 	"outrider/scripting/support/excerpt"
 )
 
 func TestSplitKeepsEachExcerptWithItsMessage(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		var errs []string
 		for i := range rapid.IntRange(1, 4).Draw(t, "errors") {
 			line := rapid.StringMatching(`[ \t|^]{0,3}[a-z"\\^ ]{0,200}x`).Draw(t, "line")

@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "outrider/integration/testkit/seed"
+	"outrider/integration/testkit/seed"
 	"outrider/scripting/support/fieldpath"
 )
 
@@ -60,7 +60,7 @@ func TestEveryPathIsReadAsItWasWritten(t *testing.T) {
 	key := rapid.OneOf(rapid.String(), rapid.StringMatching(`[a$/*.\[\]" ]{0,3}`))
 	step := rapid.OneOf(rapid.Just(fieldpath.Step{Kind: fieldpath.Item}), rapid.Just(fieldpath.Step{Kind: fieldpath.Any}),
 		rapid.Map(key, func(key string) fieldpath.Step { return fieldpath.Step{Key: key} }))
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		for _, path := range rapid.SliceOfN(rapid.SliceOfN(step, 1, 4), 20, 20).Draw(t, "paths") {
 			expectRoundTrip(t, path)
 		}

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/seed"
 )
 
 func TestOtherReadings(t *testing.T) {
@@ -59,6 +61,6 @@ func readingsAreComplete(t *rapid.T) {
 	}
 }
 
-func TestReadingsAreComplete(t *testing.T) { rapid.Check(t, readingsAreComplete) }
+func TestReadingsAreComplete(t *testing.T) { seed.Check(t, readingsAreComplete) }
 
 func FuzzOtherReadings(f *testing.F) { f.Fuzz(rapid.MakeFuzz(readingsAreComplete)) }

@@ -8,6 +8,8 @@ import (
 
 	"github.com/dop251/goja"
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/seed"
 )
 
 func TestTextCacheKeepsTextsApartWithinItsLimit(t *testing.T) {
@@ -28,7 +30,7 @@ func TestTextCacheKeepsTextsApartWithinItsLimit(t *testing.T) {
 }
 
 func TestTextIsConvertedAsByTheEngine(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		s := goja.StringFromUTF16(rapid.SliceOf(rapid.SampledFrom([]uint16{'a', 0x80, '€', 0xd83d, 0xde00, 0xfffd})).Draw(t, "units"))
 		if got := toUTF8(s); got != s.String() {
 			t.Fatalf("got %q, want %q", got, s.String())

@@ -8,6 +8,8 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/seed"
 )
 
 // override creates the override file and parses it: services by name, keys by name.
@@ -209,7 +211,7 @@ func TestABlockParsesToItsValue(t *testing.T) {
 			return texts.Draw(t, "text")
 		})
 	}
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		want := mapping{}.with("a", value(3).Draw(t, "value"))
 		text := block(want, "  ")
 		got, err := readDocuments("block.yaml", []byte(text))

@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "outrider/integration/testkit/seed"
+	"outrider/integration/testkit/seed"
 	"outrider/scripting/support/fieldpath"
 	"outrider/sidecar/internal/base/jsondiff"
 )
@@ -104,7 +104,7 @@ func texts(depth int) *rapid.Generator[string] {
 }
 
 func TestTextsDifferExactlyWhenTheirTreesDo(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		all := rapid.SliceOfN(texts(2), 12, 12).Draw(t, "texts")
 		for _, left := range all {
 			sorted, _ := json.MarshalIndent(tree(left), "", " ")

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/seed"
 )
 
 func claimsFor(s *QueuedShare, queue string, sizes ...int64) []Claim {
@@ -94,7 +96,7 @@ func TestWaitToParseAResponseEnds(t *testing.T) {
 }
 
 func TestGrowingClaimsStayBoundedAndNeverDeadlock(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		const share, largest = 100, 120
 		h, queues := newHost(4*share), []string{"a", "b"}
 		left := make([]*Claim, 40)

@@ -4,11 +4,13 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/seed"
 )
 
 func TestStalledBulkheadsLeaveRoomForAnotherOne(t *testing.T) {
 	t.Parallel()
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		u := usage{limit: rapid.Int64Range(32<<20, 64<<20).Draw(t, "limit")}
 		for range rapid.IntRange(1, 3).Draw(t, "stalled bulkheads") {
 			for running := int64(0); u.admitsToBulkhead(running); running++ {

@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "outrider/integration/testkit/seed"
+	"outrider/integration/testkit/seed"
 )
 
 const limit = 64 << 20
@@ -96,7 +96,7 @@ func TestCachesDoNotCountButSocketsDo(t *testing.T) {
 }
 
 func TestValueIgnoresSimilarKeys(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		others := rapid.StringMatching(`((anon|vsock|sock_throttled) \d+\n)*`)
 		want := rapid.Int64Range(0, math.MaxInt64).Draw(t, "value")
 		text := fmt.Sprint(others.Draw(t, "before"), "sock ", want, "\n", others.Draw(t, "after"))

@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"outrider/integration/testkit/faketime"
-	_ "outrider/integration/testkit/seed"
+	"outrider/integration/testkit/seed"
 )
 
 const mib = 1 << 20
@@ -92,7 +92,7 @@ func TestLongLivedConnectionsAreRefusedFirstAndTheAppsLast(t *testing.T) {
 }
 
 func TestNoBurstOfConnectionsOutrunsTheReadings(t *testing.T) {
-	rapid.Check(t, func(r *rapid.T) {
+	seed.Check(t, func(r *rapid.T) {
 		faketime.Property(r, func(r *rapid.T) {
 			m, g := newModel(rapid.Int64Range(64, 256).Draw(r, "limit") * mib)
 			size := rapid.Int64Range(4<<10, inputCost-SocketCost).Draw(r, "size")

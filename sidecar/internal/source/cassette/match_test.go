@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/seed"
 )
 
 const (
@@ -168,7 +170,7 @@ func value(depth int) *rapid.Generator[any] {
 }
 
 func TestJSONIsComparedByValue(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		a, b := value(3).Draw(t, "a"), value(3).Draw(t, "b")
 		compact, _ := json.Marshal(a)
 		indented, _ := json.MarshalIndent(a, " ", "\t")

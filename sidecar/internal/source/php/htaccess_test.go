@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"outrider/integration/testkit/seed"
 )
 
 const (
@@ -47,7 +49,7 @@ func TestOnlyADenialOfEverythingMakesADirectoryPrivate(t *testing.T) {
 func TestOtherLinesDoNotUndoADenial(t *testing.T) {
 	t.Parallel()
 	other := rapid.SampledFrom([]string{"\n", "# " + grantAll, "Options -Indexes\n", "#<Files a>\n", section("Files a", denyAll), section("IfModule a", ""), ">\n"})
-	rapid.Check(t, func(t *rapid.T) {
+	seed.Check(t, func(t *rapid.T) {
 		parseAccess(rapid.StringOf(rapid.RuneFrom([]rune("</> \\\"\r\na"))).Draw(t, "noise"))
 		text := strings.Join(rapid.SliceOf(other).Draw(t, "before"), "") + denyAll + strings.Join(rapid.SliceOf(other).Draw(t, "after"), "")
 		if rapid.Bool().Draw(t, "from Windows") {

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"outrider/integration/testkit/faketime"
-	_ "outrider/integration/testkit/seed"
+	"outrider/integration/testkit/seed"
 	"outrider/sidecar/internal/base/alarm"
 )
 
@@ -29,7 +29,7 @@ const (
 )
 
 func TestEachTicketIsWonExactlyOnce(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	seed.Check(t, func(rt *rapid.T) {
 		tasks := rapid.IntRange(1, guardTasks).Draw(rt, "tasks")
 		lifetime := time.Duration(rapid.IntRange(0, 3).Draw(rt, "lifetime")) * time.Millisecond
 		seed := rapid.Uint64().Draw(rt, "seed")
