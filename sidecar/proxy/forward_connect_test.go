@@ -4,13 +4,12 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
+	"outrider/integration/testkit/fullqueue"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/internal/base/cause"
 	"outrider/sidecar/internal/wire/stream"
@@ -20,18 +19,8 @@ import (
 // wake is called.
 func fullQueue(t *testing.T, play script) (u *upstream, wake func()) {
 	t.Helper()
-	addr, fd := deafListener(t)
-	own, err := syscall.Dup(fd)
-	if err != nil {
-		t.Fatal(err)
-	}
-	file := os.NewFile(uintptr(own), "listener")
-	defer file.Close()
-	ln, err := net.FileListener(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	u = &upstream{t: t, ln: ln, addr: addr}
+	ln := fullqueue.Listen(t, "127.0.0.1:0")
+	u = &upstream{t: t, ln: ln, addr: ln.Addr().(*net.TCPAddr).AddrPort()}
 	t.Cleanup(u.close)
 	return u, func() { u.tasks.Go(func() { u.accept(play) }) }
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/sirupsen/logrus"
 	logtest "github.com/sirupsen/logrus/hooks/test"
 
+	"outrider/integration/testkit/fullqueue"
 	"outrider/integration/testkit/memnet"
 	"outrider/sidecar/cluster"
 	"outrider/sidecar/proxy"
@@ -113,25 +114,7 @@ func deaf(t testing.TB) netip.AddrPort {
 		n.Silence(addr)
 		return addr
 	}
-	addr, _ := deafListener(t)
-	return addr
-}
-
-func deafListener(t testing.TB) (addr netip.AddrPort, fd int) {
-	t.Helper()
-	fd, addr = bound(t)
-	if err := syscall.Listen(fd, 0); err != nil {
-		t.Fatal(err)
-	}
-	for range 256 {
-		nc, err := net.DialTimeout("tcp", addr.String(), 100*time.Millisecond)
-		if err != nil {
-			return addr, fd
-		}
-		t.Cleanup(func() { _ = nc.Close() })
-	}
-	t.Fatal("the backlog does not fill up")
-	return addr, fd
+	return fullqueue.Listen(t, "127.0.0.1:0").Addr().(*net.TCPAddr).AddrPort()
 }
 
 // serving starts a net/http backend.

@@ -2,13 +2,12 @@ package check
 
 import (
 	"context"
-	"errors"
 	"net"
 	"net/netip"
-	"syscall"
 	"testing"
 	"time"
 
+	"outrider/integration/testkit/fullqueue"
 	"outrider/sidecar/netaddr"
 )
 
@@ -16,28 +15,7 @@ import (
 // further SYN packets.
 func fullBacklog(t *testing.T) netaddr.Addr {
 	t.Helper()
-	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = syscall.Close(fd) })
-	if err := errors.Join(syscall.Bind(fd, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}), syscall.Listen(fd, 0)); err != nil {
-		t.Fatal(err)
-	}
-	sa, err := syscall.Getsockname(fd)
-	if err != nil {
-		t.Fatal(err)
-	}
-	addr := netaddr.TCP(netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), uint16(sa.(*syscall.SockaddrInet4).Port)))
-	for range 100 {
-		conn, err := net.DialTimeout("tcp", addr.String(), time.Second) // a pause of the machine is shorter
-		if err != nil {
-			return addr
-		}
-		t.Cleanup(func() { _ = conn.Close() })
-	}
-	t.Fatal("the backlog is never full")
-	return addr
+	return netaddr.TCP(fullqueue.Listen(t, "127.0.0.1:0").Addr().(*net.TCPAddr).AddrPort())
 }
 
 func TestAnAttemptThatHangsDoesNotHoldUpTheNext(t *testing.T) {
