@@ -104,7 +104,13 @@ func tokenDirs() []string {
 		}
 	}
 	slices.Sort(dirs[1:])
-	return slices.Compact(dirs)
+	return slices.DeleteFunc(slices.Compact(dirs), isNoDirectory)
+}
+
+// isNoDirectory reports whether something else has the name, such as a downloaded /tmp/outrider-2.0.0.tar.gz.
+func isNoDirectory(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && !info.IsDir()
 }
 
 // PublishedAddresses returns the addresses for which running sidecars have published tokens. The
