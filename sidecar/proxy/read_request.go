@@ -29,8 +29,17 @@ const maxRequestID = 128
 // Request is a request as the client sent it, and what was read and written on the client's
 // connection. Its exported methods are for a Router; all strings that they return are copies.
 type Request struct {
-	claims budget.Claims // claims holds the memory of large responses to subrequests.
+	requestState
+	routerCall
 
+	// The router may still set these while copyFrom reads them.
+	memo     atomic.Pointer[any] // The router owns it.
+	dropsDot atomic.Bool         // It is set from DropFinalDot until the head is replaced.
+}
+
+// requestState holds all that a request keeps if its router gets stuck. copyFrom copies it as a whole, so a
+// router may change it only after it has redeemed its ticket, as in Wait.
+type requestState struct {
 	// These say where the request has arrived. It keeps the settings that were in force then, even
 	// over a reload. trusted is set if the client is a trusted proxy.
 	server   *Server
@@ -48,27 +57,13 @@ type Request struct {
 	hops    hops                // hops holds the Max-Forwards of an OPTIONS request.
 	upgrade []byte              // upgrade holds the Upgrade protocols to forward, once the cluster is known.
 	body    http1.Body          // body reads what is left of the request body.
+	early   readBody            // This part of the body was read for the decision.
 
 	// destination is zero unless the listener is a forward proxy.
 	destination Destination
 
-	// A running Route call holds a ticket for the watched exchange. If the call is stuck, the
-	// watchdog takes that exchange away from it, and the request is abandoned.
-	ticket    watchdog.Ticket[exchange]
-	abandoned bool
-	watched   *exchange
-
-	// These hold what the router has read and used.
-	early  readBody            // This part of the body was read for the decision.
-	waited time.Duration       // The router has waited this long for inputs.
-	parsed int64               // ReserveParsed has taken this many bytes.
-	memo   atomic.Pointer[any] // The router owns it, and may still run when the watchdog copies it.
-
 	// hasSideEffects is set once a subrequest of the router has been sent that is not safe to repeat.
 	hasSideEffects bool
-
-	// dropsDot is set from DropFinalDot until the head is replaced. The watchdog copies it like memo.
-	dropsDot atomic.Bool
 
 	// halfClosed is set once the client has closed its connection, or only its sending side.
 	halfClosed bool
@@ -79,6 +74,19 @@ type Request struct {
 	steps   steps           // steps holds the time at which each step began.
 	span    Span            // span is nil unless the request is traced.
 	tracker Capture         // tracker is nil without Settings.Capture.
+}
+
+// routerCall is the state of a call of the router. A stuck call keeps it, and the request goes on without it.
+type routerCall struct {
+	// A running Route call holds a ticket for the watched exchange. If the call is stuck, the
+	// watchdog takes that exchange away from it, and the request is abandoned.
+	ticket    watchdog.Ticket[exchange]
+	abandoned bool
+	watched   *exchange
+
+	claims budget.Claims // claims holds the memory of large responses to subrequests.
+	waited time.Duration // The router has waited this long for inputs.
+	parsed int64         // ReserveParsed has taken this many bytes.
 }
 
 func (r *Request) releaseEarly() {
