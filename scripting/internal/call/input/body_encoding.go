@@ -2,15 +2,14 @@ package input
 
 import (
 	"bytes"
-	"compress/flate"
-	"compress/gzip"
-	"compress/zlib"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"unicode/utf16"
 
+	"outrider/scripting/support/coding"
 	"outrider/scripting/support/widetext"
 )
 
@@ -20,44 +19,35 @@ type encodedBody struct {
 	most     int64 // bytes of the decoded body
 }
 
-// copyTo writes at most limit bytes of the decoded body to w.
-func (b *encodedBody) copyTo(w io.Writer, body []byte, limit int64) (int64, error) {
-	if b.encoding == "zstd" {
-		return copyZstd(w, body, limit)
-	}
-	from, err := b.reader(body)
-	if err != nil {
-		return 0, err
-	}
-	return io.Copy(w, io.LimitReader(from, limit))
-}
-
-// reader returns a decoder for the encodings that need little memory.
-func (b *encodedBody) reader(body []byte) (io.Reader, error) {
-	from := bytes.NewReader(body)
+// copyTo writes the decoded body to w, and fails with coding.ErrTooLarge after limit bytes. A request may use
+// fewer codings than a response, and no unknown label, so that a guard reads what the backend will.
+func (b *encodedBody) copyTo(w io.Writer, body []byte, limit int64) error {
 	switch b.encoding {
 	case "", "identity":
-		return from, nil
-	case "gzip", "x-gzip":
-		return gzip.NewReader(from)
-	case "deflate": // of zlib, or without its header
-		if zipped, err := zlib.NewReader(from); err == nil {
-			return zipped, nil
+		_, err := w.Write(body)
+		return err
+	case "gzip", "x-gzip", "deflate":
+	case "zstd":
+		if err := coding.CheckZstdWindow(body); err != nil {
+			return err
 		}
-		return flate.NewReader(bytes.NewReader(body)), nil
+	default:
+		return &bodyError{http.StatusUnsupportedMediaType, "its Content-Encoding is not gzip, deflate or zstd"}
 	}
-	return nil, &bodyError{http.StatusUnsupportedMediaType, "its Content-Encoding is not gzip, deflate or zstd"}
+	from, err := coding.NewReader(b.encoding, body, limit)
+	if err != nil {
+		return err
+	}
+	defer from.Close()
+	_, err = io.Copy(w, from)
+	return err
 }
 
 // decodeTo writes the decoded body to w.
 func (b *encodedBody) decodeTo(w io.Writer, body []byte) error {
-	if b.encoding == "" {
-		_, err := w.Write(body)
-		return err
-	}
-	n, err := b.copyTo(w, body, b.most+1)
-	if err == nil && n > b.most {
-		err = &bodyError{http.StatusRequestEntityTooLarge, fmt.Sprintf("it is larger than %d bytes when decoded (script.body)", b.most)}
+	err := b.copyTo(w, body, b.most)
+	if errors.Is(err, coding.ErrTooLarge) {
+		return &bodyError{http.StatusRequestEntityTooLarge, fmt.Sprintf("it is larger than %d bytes when decoded (script.body)", b.most)}
 	}
 	return err
 }
@@ -90,14 +80,14 @@ const sniffLength = 4 << 10
 func (b *encodedBody) sniffJSON(part []byte, complete bool) bodyStart {
 	length := sniffLength
 	if b.encoding == "zstd" { // it decodes only whole blocks
-		if length = zstdFirstBlock; len(part) < length && !complete {
+		if length = coding.ZstdFirstBlock; len(part) < length && !complete {
 			return startUnknown
 		}
 	}
 	text := part[:min(len(part), length)]
 	if b.encoding != "" {
 		var decoded bytes.Buffer
-		_, _ = b.copyTo(&decoded, text, sniffLength) // fails at the end of a part
+		_ = b.copyTo(&decoded, text, sniffLength) // fails at the end of a part
 		text = decoded.Bytes()
 	}
 	start := jsonStart(text)

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"outrider/scripting/support/coding"
 	"outrider/sidecar/internal/base/charset"
 	"outrider/sidecar/internal/base/jsondiff"
 	"outrider/sidecar/internal/memory/budget"
-	"outrider/sidecar/internal/wire/coding"
 )
 
 // The reasons why bodies cannot be compared.

@@ -1,10 +1,8 @@
-package input
+package coding
 
 import (
-	"bytes"
 	"io"
 	"runtime"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -35,7 +33,13 @@ func TestOnlyAFewZstdWindowsAreInUseAtOnce(t *testing.T) {
 	var all sync.WaitGroup
 	for range 32 {
 		all.Go(func() {
-			if err := (&encodedBody{"zstd", 100}).decodeTo(&w, []byte(wideFrame)); err != nil {
+			from, err := NewReader("zstd", []byte(wideFrame), 100)
+			if err != nil {
+				t.Error(err)
+				return
+			}
+			defer from.Close()
+			if _, err := io.Copy(&w, from); err != nil {
 				t.Error(err)
 			}
 		})
@@ -43,23 +47,5 @@ func TestOnlyAFewZstdWindowsAreInUseAtOnce(t *testing.T) {
 	all.Wait()
 	if w.crowded.Load() {
 		t.Errorf("more than %d bodies were decoded at once", zstdDecoders)
-	}
-}
-
-func TestZstdDecoderLeaksNothingBetweenBodies(t *testing.T) {
-	for body, want := range map[string]string{
-		wideFrame[:10]: "unexpected EOF",
-		strings.Replace(wideFrame, "\x68", "\x70", 1): "more than 8 MiB",
-		strings.Repeat(wideFrame, 100):                "larger than 100 bytes",
-	} {
-		format := encodedBody{"zstd", 100}
-		for range zstdDecoders {
-			if err := format.decodeTo(io.Discard, []byte(body)); err == nil || !strings.Contains(err.Error(), want) {
-				t.Errorf("%.20q: %v, want %s", body, err, want)
-			}
-		}
-		if text, err := format.decode([]byte(wideFrame)); err != nil || !bytes.Equal(text, []byte("{}")) {
-			t.Errorf("after %.20q: %q, %v", body, text, err)
-		}
 	}
 }

@@ -1,3 +1,7 @@
+//go:build !race
+
+// With the race detector, a slice that grows allocates more.
+
 package coding_test
 
 import (
@@ -11,7 +15,7 @@ import (
 	"github.com/andybalholm/brotli"
 	"github.com/klauspost/compress/zstd"
 
-	"outrider/sidecar/internal/wire/coding"
+	"outrider/scripting/support/coding"
 )
 
 // withLargeWindow compresses as a stream, whose head has no length.
