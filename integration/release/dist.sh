@@ -14,7 +14,7 @@ REVISION=$(git rev-parse --short=7 HEAD)
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 VERSION=${VERSION:-$(integration/release/version.sh)}
 MAINTAINER=${MAINTAINER:-$(git log -1 --format='%an <%ae>')}
-HOMEPAGE=$(go list -m | sed -n 's,.*/,https://&,p') # empty before make module
+HOMEPAGE=$(go list -m | sed -n 's,/v[0-9][0-9]*$,,; s,.*/,https://&,p') # empty before make module
 export VERSION REVISION MAINTAINER HOMEPAGE SOURCE_DATE_EPOCH
 
 dist=${DIST:-$PWD/dist}

@@ -17,7 +17,7 @@ func TestPackagesGetTheVersionOfTheSource(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("GIT_CONFIG_GLOBAL", "/dev/null")
 	t.Setenv("GIT_COMMITTER_DATE", "2030-01-02T04:04:05+01:00")
-	commit := run(t, "sh", "-ec", `mkdir -p sidecar/cli; echo 1.2.3 >sidecar/cli/version.txt
+	commit := run(t, "sh", "-ec", `mkdir -p sidecar/cli; echo 1.2.3 >sidecar/cli/version.txt; echo module example.org/a >go.mod
 		git init --quiet --initial-branch=main
 		git -c user.name=test -c user.email=test@example.org commit --quiet --allow-empty --message=one
 		git rev-parse --short=7 HEAD`)
@@ -33,6 +33,21 @@ func TestPackagesGetTheVersionOfTheSource(t *testing.T) {
 	for _, tag := range []string{"v1.2.4", "v1.2.30", "v1.2", "1.2.3", ""} {
 		if text, err := exec.Command(script, tag).CombinedOutput(); err == nil || !strings.Contains(string(text), "version.txt says 1.2.3") {
 			t.Errorf("the tag %q is not refused: %v, %s", tag, err, text)
+		}
+	}
+}
+
+func TestATagThatGoWouldRejectIsRefused(t *testing.T) {
+	script, err := filepath.Abs("version.sh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(t.TempDir())
+	for path, refused := range map[string]bool{"outrider": false, "example.org/a/v3": false, "example.org/a/v2": true, "example.org/a": true} {
+		run(t, "sh", "-ec", `mkdir -p sidecar/cli; echo 3.0.0 >sidecar/cli/version.txt; echo module "$0" >go.mod`, path)
+		text, err := exec.Command(script, "v3.0.0").CombinedOutput()
+		if (err != nil) != refused || strings.Contains(string(text), "run make module again") != refused {
+			t.Errorf("%s: %v, %s", path, err, text)
 		}
 	}
 }

@@ -6,10 +6,18 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
+
+	"outrider/integration/testkit/testcache"
 )
+
+func TestMain(m *testing.M) {
+	testcache.Disable()
+	m.Run()
+}
 
 // shell runs a command and returns its output.
 func shell(t *testing.T, folder string, env []string, name string, arguments ...string) string {
@@ -47,11 +55,33 @@ func copyOfSources(t *testing.T) string {
 	return folder
 }
 
+// offline runs the go command in a network namespace that has nothing but an unused loopback interface.
+func offline(t *testing.T, env []string, arguments ...string) {
+	t.Helper()
+	command := exec.Command("go", arguments...)
+	command.Dir = t.TempDir()
+	command.Env = slices.Concat(os.Environ(), []string{"GOFLAGS=-trimpath -modcacherw", "CGO_ENABLED=0", "GOSUMDB=off"}, env)
+	command.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
+	if os.Geteuid() != 0 {
+		command.SysProcAttr.Cloneflags |= syscall.CLONE_NEWUSER
+		command.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{ContainerID: os.Geteuid(), HostID: os.Geteuid(), Size: 1}}
+	}
+	if text, err := command.CombinedOutput(); err != nil {
+		t.Fatalf("go %s: %v\n%s", strings.Join(arguments, " "), err, text)
+	}
+}
+
+// proxyOf returns the URL under which a module cache serves as a module proxy.
+func proxyOf(moduleCache string) string { return "file://" + moduleCache + "/cache/download" }
+
 func TestAPublishedCopyCanBeInstalledFromItsRepository(t *testing.T) {
-	const path = "github.com/example/outrider" // which Go looks up without HTTPS
+	const repository = "github.com/example/outrider" // which Go looks up without HTTPS
 	source := copyOfSources(t)
+	version := shell(t, source, nil, "cat", versionFile)
+	major, _, _ := strings.Cut(version, ".")
+	path, tag := repository+"/v"+major, "v"+version
 	shell(t, source, nil, "go", "mod", "download") // also the modules of tests, because later steps have no network
-	shell(t, source, nil, "make", "module", "MODULE="+path, "SECURITY_CONTACT=security@example.org")
+	shell(t, source, nil, "make", "module", "MODULE="+repository, "SECURITY_CONTACT=security@example.org")
 	for file, want := range map[string]string{"SECURITY.md": "<security@example.org>", "docs/install.md": "go install " + path + "/sidecar/outrider@latest"} {
 		if !strings.Contains(shell(t, source, nil, "cat", file), want) {
 			t.Errorf("%s lacks %s", file, want)
@@ -63,31 +93,28 @@ func TestAPublishedCopyCanBeInstalledFromItsRepository(t *testing.T) {
 	shell(t, source, git, "git", "init", "--quiet")
 	shell(t, source, git, "git", "add", "--all")
 	shell(t, source, git, "git", "commit", "--quiet", "--message", "publish")
+	shell(t, source, git, "git", "tag", "--annotate", "--message", "Outrider "+version, tag)
+	shell(t, source, git, "integration/release/version.sh", tag)
 	shell(t, source, git, "git", "clone", "--quiet", "--bare", ".", published)
-	commit := shell(t, source, git, "git", "rev-parse", "--short=7", "HEAD")
 
-	// The dependencies come from this machine's module cache, and all else from the repository:
-	// the network namespace has nothing but an unused loopback interface.
-	programs, modules := t.TempDir(), t.TempDir()
-	install := exec.Command("go", "install", path+"/sidecar/outrider@latest")
-	install.Dir = programs
-	install.Env = append(os.Environ(), "GOBIN="+programs, "GOMODCACHE="+modules, "CGO_ENABLED=0",
-		"GOFLAGS=-trimpath -modcacherw '-gcflags=all=-dwarf=false -l' -gcflags=std=-dwarf=false", "GOGC=400", // shares compiled libraries with make test
-		"GOPROXY=file://"+shell(t, "", nil, "go", "env", "GOMODCACHE")+"/cache/download,direct", "GOSUMDB=off",
-		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url."+published+".insteadOf", "GIT_CONFIG_VALUE_0=https://"+path)
-	install.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
-	if os.Geteuid() != 0 {
-		install.SysProcAttr.Cloneflags |= syscall.CLONE_NEWUSER
-		install.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{ContainerID: os.Geteuid(), HostID: os.Geteuid(), Size: 1}}
+	// The proxy gets the tag from the repository, as a public one does. The dependencies come from this machine.
+	proxy, programs := t.TempDir(), t.TempDir()
+	offline(t, []string{
+		"GOMODCACHE=" + proxy, "GOPROXY=direct",
+		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url." + published + ".insteadOf", "GIT_CONFIG_VALUE_0=https://" + repository,
+	}, "mod", "download", path+"@"+tag)
+	offline(t, []string{
+		"GOBIN=" + programs, "GOMODCACHE=" + t.TempDir(), "GOPROXY=" + proxyOf(proxy) + "," + proxyOf(shell(t, "", nil, "go", "env", "GOMODCACHE")),
+	}, "install", path+"/sidecar/outrider@latest")
+	if got := shell(t, programs, nil, "go", "version", "-m", "outrider"); !strings.Contains(got, "\tmod\t"+path+"\t"+tag+"\t") {
+		t.Errorf("the installed program is not %s of %s:\n%s", tag, path, got)
 	}
-	if text, err := install.CombinedOutput(); err != nil {
-		t.Fatalf("go install: %v\n%s", err, text)
-	}
-	number := shell(t, source, nil, "cat", "sidecar/cli/version.txt")
-	if version := shell(t, programs, nil, "./outrider", "version"); !strings.HasPrefix(version, "outrider "+number+" ") || !strings.HasSuffix(version, " commit "+commit) {
-		t.Errorf("the installed program says %q, want %s and commit %s", version, number, commit)
+	if got := shell(t, programs, nil, "./outrider", "version"); !strings.HasPrefix(got, "outrider "+version+" ") {
+		t.Errorf("the installed program says %q, want %s", got, version)
 	}
 
+	// The nested modules still find this one.
+	shell(t, filepath.Join(source, "integration/test/examples"), nil, "go", "list", path+"/sidecar")
 	// No package is lost, nor its tests.
 	if broken := shell(t, source, []string{"GOFLAGS=-mod=mod", "GOPROXY=off"}, "go", "list", "-e", "-test", "-f", "{{range .DepsErrors}}{{.}}\n{{end}}", "./..."); broken != "" {
 		t.Errorf("packages cannot be loaded:\n%s", broken)
