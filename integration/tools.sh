@@ -9,11 +9,12 @@ kernel_folder=/var/cache/outrider-tests/kernel
 # make host keeps the disk of its machine here.
 host_folder=/var/cache/outrider-tests/host
 
-# expand prints its arguments, with the groups `tests`, `bench`, `cluster` and `host` replaced by their tools.
+# expand prints its arguments, with the groups `gate`, `tests`, `bench`, `cluster` and `host` replaced by their tools.
 expand() {
 	for name in "$@"; do
 		case $name in
-		tests) echo apache2 axios boto3 cc chromium compose cpio curl docker express flask fusepy git got gunicorn h2 httpx ip iptables javac kernel mariadbd mke2fs nginx nock node npm php-fpm postgresql prometheus promtool pyflakes pytest python3 qemu-system-x86_64 redis-server request requests rpm ruby sabre-dav slowhttptest systemd-analyze taskset tsc undici unshare varnishd wordpress ;;
+		gate) echo cc compose docker git ip unshare ;;
+		tests) echo apache2 axios boto3 cc chromium compose cpio curl docker express flask fusepy git got gunicorn h2 httpx ip iptables javac kernel mariadbd mke2fs nginx nock node npm php-fpm postgresql prometheus promtool pyflakes pytest python3 qemu-system-x86_64 redis-server request requests rpm ruby sabre-dav slowhttptest strace systemd-analyze taskset tsc undici unshare varnishd wordpress ;;
 		bench) echo caddy cc h2load haproxy ip nginx nginx-stream njs php-fpm taskset unshare wrk ;;
 		cluster) echo cni containerd curl etcd flock ip iptables nsenter openssl unshare ;;
 		host) echo git mke2fs mmdebstrap qemu-system-x86_64 ;;
