@@ -1,4 +1,4 @@
-# Builds the files for a tag, and attaches them to a draft release. See integration/release/README.md.
+# Tests a tag, builds its files, and attaches them to a draft release. See integration/release/README.md.
 name: Release
 
 on:
@@ -9,7 +9,13 @@ permissions:
   contents: write
 
 jobs:
+  tests:
+    uses: ./.github/workflows/run.yml
+    with:
+      all: true
+
   files:
+    needs: tests
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
