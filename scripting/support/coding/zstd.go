@@ -15,7 +15,7 @@ const (
 	ZstdFirstBlock = 18 + 3 + zstdBlock
 
 	zstdBlock    = 128 << 10 // the largest block, encoded or decoded
-	zstdWindow   = 8 << 20   // the largest that HTTP allows (RFC 9659, 3), and that a decoder may allocate
+	zstdWindow   = 8 << 20   // the largest that HTTP allows (RFC 9659, 3)
 	zstdDecoders = 2         // that are in use at the same time
 )
 
@@ -36,13 +36,13 @@ var idleDecoders = func() chan weak.Pointer[zstd.Decoder] {
 // zstdReader holds one of the shared decoders until it is closed.
 type zstdReader struct{ decoder *zstd.Decoder }
 
-// newZstdReader waits for an idle decoder.
-func newZstdReader(body io.Reader) (_ io.ReadCloser, err error) {
-	r := zstdReader{(<-idleDecoders).Value()}
+// newZstdReader waits for an idle decoder. No frame may need a larger window than the first, unless HTTP allows it.
+func newZstdReader(body io.Reader, firstWindow uint64) (_ io.ReadCloser, err error) {
+	r, most := zstdReader{(<-idleDecoders).Value()}, zstd.WithDecoderMaxMemory(max(firstWindow, zstdWindow))
 	if r.decoder == nil { // without concurrency, it starts no goroutine and needs no Close
-		r.decoder, err = zstd.NewReader(body, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxMemory(zstdWindow))
+		r.decoder, err = zstd.NewReader(body, most, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true))
 	} else {
-		err = r.decoder.Reset(body)
+		err = r.decoder.ResetWithOptions(body, most)
 	}
 	if err != nil {
 		return nil, errors.Join(err, r.Close())
@@ -63,22 +63,26 @@ func (r zstdReader) Close() error {
 	return nil
 }
 
-// withSmallZstdWindow shrinks the window that the first frame declares. Any window that exceeds the output gives the
-// same result, and the decoder is at most one block ahead of its reader.
-func withSmallZstdWindow(body []byte, limit int64) io.Reader {
+// withSmallZstdWindow shrinks the window that the first frame declares, and returns its size. Any window that exceeds
+// the output gives the same result, and the decoder is at most one block ahead of its reader.
+func withSmallZstdWindow(body []byte, limit int64) (_ io.Reader, window uint64) {
 	var header zstd.Header
 	blocks, err := header.DecodeAndStrip(body)
 	enough := uint64(limit + zstdBlock)
-	if err != nil || windowOf(&header) <= enough { // the decoder reports the error
-		return bytes.NewReader(body)
+	switch {
+	case err != nil: // the decoder reports it
+		return bytes.NewReader(body), 0
+	case windowOf(&header) <= enough:
+		return bytes.NewReader(body), windowOf(&header)
 	}
 	header.SingleSegment, header.WindowSize = false, enough
-	start, _ := header.AppendTo(nil) // never fails
-	return io.MultiReader(bytes.NewReader(start), bytes.NewReader(blocks))
+	start, _ := header.AppendTo(nil) // never fails, and rounds the window up
+	_ = header.Decode(start)
+	return io.MultiReader(bytes.NewReader(start), bytes.NewReader(blocks)), header.WindowSize
 }
 
 // CheckZstdWindow returns an error if a body begins with a frame whose window HTTP does not allow. NewReader
-// accepts that frame if its limit makes such a window needless.
+// accepts that frame, and takes no more memory for it than its limit needs.
 func CheckZstdWindow(body []byte) error {
 	var header zstd.Header
 	if header.Decode(body) == nil && windowOf(&header) > zstdWindow {

@@ -1,8 +1,10 @@
 package coding
 
 import (
+	"errors"
 	"io"
 	"runtime"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -47,5 +49,21 @@ func TestOnlyAFewZstdWindowsAreInUseAtOnce(t *testing.T) {
 	all.Wait()
 	if w.crowded.Load() {
 		t.Errorf("more than %d bodies were decoded at once", zstdDecoders)
+	}
+}
+
+// zstd --long and its levels from 20 on declare such a window when they read from a pipe.
+func TestOnlyAFirstFrameMayDeclareAWindowThatHTTPForbids(t *testing.T) {
+	widest := strings.Replace(wideFrame, "\x68", "\x88", 1) // 128 MiB
+	wider := strings.Replace(wideFrame, "\x68", "\x69", 1)  // 9 MiB
+	for _, limit := range []int64{100, 8 << 20, 20 << 20, 100} {
+		for range zstdDecoders + 1 { // each decoder is used again
+			if plain, err := Decode("zstd", []byte(widest), limit); err != nil || string(plain) != "{}" {
+				t.Errorf("with a limit of %d: %q, %v", limit, plain, err)
+			}
+			if _, err := Decode("zstd", []byte(wideFrame+wider), limit); !errors.Is(err, errZstdWindow) {
+				t.Errorf("a second frame, with a limit of %d: %v", limit, err)
+			}
+		}
 	}
 }
