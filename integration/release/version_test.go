@@ -43,11 +43,18 @@ func TestATagThatGoWouldRejectIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Chdir(t.TempDir())
+	t.Setenv("GIT_CONFIG_GLOBAL", "/dev/null")
+	run(t, "sh", "-ec", `mkdir -p sidecar/cli; echo 3.0.0 >sidecar/cli/version.txt
+		git init --quiet --initial-branch=main
+		git -c user.name=test -c user.email=test@example.org commit --quiet --allow-empty --message=one
+		git tag v3.0.0`)
 	for path, refused := range map[string]bool{"outrider": false, "example.org/a/v3": false, "example.org/a/v2": true, "example.org/a": true} {
-		run(t, "sh", "-ec", `mkdir -p sidecar/cli; echo 3.0.0 >sidecar/cli/version.txt; echo module "$0" >go.mod`, path)
-		text, err := exec.Command(script, "v3.0.0").CombinedOutput()
-		if (err != nil) != refused || strings.Contains(string(text), "run make module again") != refused {
-			t.Errorf("%s: %v, %s", path, err, text)
+		run(t, "sh", "-ec", `echo module "$0" >go.mod`, path)
+		for _, arguments := range [][]string{{"v3.0.0"}, nil} { // as the release workflow calls it, and as make dist does
+			text, err := exec.Command(script, arguments...).CombinedOutput()
+			if (err != nil) != refused || strings.Contains(string(text), "run make module again") != refused {
+				t.Errorf("%s %v: %v, %s", path, arguments, err, text)
+			}
 		}
 	}
 }

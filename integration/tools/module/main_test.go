@@ -28,6 +28,7 @@ func TestThePathEndsInTheMajorVersionFromVersion2On(t *testing.T) {
 		{"example.org/a/v2", "2.1.0", "example.org/a/v2", ""},
 		{"example.org/v2/a", "10.0.0", "example.org/v2/a/v10", ""},
 		{"example.org/a/v2", "3.0.0", "", "says 3.0.0: write MODULE=example.org/a"},
+		{"example.org/a/v1", "2.1.0", "", "leave it out"},
 		{"outrider", "2.1.0", "", "does not begin with a host"},
 	} {
 		got, err := modulePath(c.address, c.version)
