@@ -9,6 +9,7 @@ import (
 	"github.com/sirupsen/logrus/hooks/test"
 
 	"outrider/integration/testkit/scripttest"
+	"outrider/integration/testkit/testcache"
 	"outrider/scripting"
 	"outrider/scripting/bundle"
 	"outrider/scripting/cases"
@@ -23,6 +24,7 @@ func clusters() []cases.Cluster {
 }
 
 func TestEveryExamplePassesItsTests(t *testing.T) {
+	t.Chdir(testcache.Copy(t, ".", "examples"))
 	var scripts []string
 	for _, pattern := range []string{"examples/*.js", "examples/*.ts"} {
 		found, err := filepath.Glob(pattern)

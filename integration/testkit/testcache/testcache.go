@@ -7,6 +7,7 @@
 package testcache
 
 import (
+	"errors"
 	"flag"
 	"io/fs"
 	"os"
@@ -65,6 +66,22 @@ func Files(t testing.TB, directory string) (files []string) {
 	}
 	slices.Sort(files)
 	return files
+}
+
+// Copy returns a temporary copy of root that has only the [Files] of one directory. It is for scripts that a test
+// bundles. esbuild opens each directory above a script, so in the repository the test would run again after each
+// git status.
+func Copy(t testing.TB, root, directory string) (copyOfRoot string) {
+	t.Helper()
+	copyOfRoot = t.TempDir()
+	for _, file := range Files(t, filepath.Join(root, directory)) {
+		to := filepath.Join(copyOfRoot, directory, file)
+		content, err := os.ReadFile(filepath.Join(root, directory, file))
+		if err := errors.Join(err, os.MkdirAll(filepath.Dir(to), 0o700), os.WriteFile(to, content, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return copyOfRoot
 }
 
 // stat makes the size and the time of a file part of the cache's key.
