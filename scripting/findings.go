@@ -9,6 +9,7 @@ import (
 	"github.com/dop251/goja/ast"
 
 	"outrider/scripting/internal/analysis/lint"
+	"outrider/scripting/internal/call/input"
 	"outrider/scripting/support/headroom"
 	"outrider/scripting/support/spelling"
 )
@@ -88,7 +89,7 @@ func (s *Script) warnOfUnknownLiterals(literals []lint.Literal) {
 // findFailures finds nothing if the script has replaced a global object that the check reads, such as
 // console, by another value.
 func (s *Script) findFailures(tree *ast.Program) (warnings []lint.Warning) {
-	rt := s.acquire()
+	rt, _ := s.acquire(input.Live(nil))
 	if rt == nil {
 		return nil
 	}

@@ -43,6 +43,30 @@ func readMetric(name string) uint64 {
 	return sample[0].Value.Uint64()
 }
 
+// A heapGrowth follows the heap during one call. What the heap gains while the call waits for a processor is not
+// that call's.
+type heapGrowth struct {
+	initial, latest uint64 // bytes in use at the first tick and the last one
+	foreign         uint64 // the part of latest that has come while the call did not run
+}
+
+// follow adds a tick, before which the call has run or not.
+func (g *heapGrowth) follow(hasRun bool) {
+	now := readMetric(heapInUse)
+	switch {
+	case g.initial == 0:
+		g.initial = now
+	case now < g.latest:
+		g.foreign -= min(g.foreign, g.latest-now)
+	case !hasRun:
+		g.foreign += now - g.latest
+	}
+	g.latest = now
+}
+
+// allowed returns the size of the heap for which the call is not responsible.
+func (g *heapGrowth) allowed() uint64 { return g.initial + g.foreign }
+
 // hasGrown reports whether the heap has outgrown an earlier size. For top-level code it collects the garbage first:
 // building a table makes much of that, and whether a script loads must not depend on when the collector runs.
 func (h *heap) hasGrown(since uint64, isTopLevel bool) bool {

@@ -3,10 +3,8 @@ package scripting
 import (
 	"math"
 	goruntime "runtime"
-	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"outrider/scripting/internal/engine/srcfile"
 	"outrider/scripting/support/headroom"
@@ -21,6 +19,10 @@ const (
 	// processor. More of them run scripts at the same time but not sooner; they only help
 	// short calls that wait for long ones.
 	growDivisor = 4
+
+	// mostSpares limits the runtimes beyond one per processor. Each long call keeps a thread, and takes a
+	// part of the processors from the one that has come furthest.
+	mostSpares = 32
 )
 
 // A pool holds a script's runtimes in slots. The first ones are permanent. The others are
@@ -28,9 +30,7 @@ const (
 // compare-and-swap on its ticket. `recent` remembers the last runtime used on each processor:
 // its memory is likely in that core's cache, and two cores rarely compete for the same one.
 //
-// Requests that find no idle runtime wait in a queue. A call that ends wakes the first of them, but
-// does not reserve the runtime for it. On busy processors that request may not run for a long time, and
-// all others would queue up behind a runtime that does nothing (a lock convoy).
+// Requests that find no idle runtime wait in a queue, see pool_queue.go.
 type pool struct {
 	slots []atomic.Pointer[runtime]
 	// highest is the number of slots that have ever been used.
@@ -42,12 +42,11 @@ type pool struct {
 	recent   sync.Pool
 	waiting  atomic.Int32
 	building atomic.Int32
+	// failing is set if the latest runtime could not be created.
+	failing atomic.Bool
 
-	mu sync.Mutex
-	// queue holds the channel that wakes each waiting request.
-	queue []chan struct{}
-	// grown is the last time at which a waiting request was due to add a runtime.
-	grown time.Time
+	mu    sync.Mutex
+	queue []*waiter
 }
 
 func (p *pool) init(permanent, maximum int) {
@@ -61,7 +60,6 @@ const (
 	runtimeMemory = 512 << 10
 	dataMemory    = 3         // per byte of the JSON text, if the script reads all of it
 	defaultBudget = 256 << 20 // for all runtimes of a script, without a memory limit
-	mostRuntimes  = 1024
 	leastRuntimes = 4
 	budgetDivisor = 8 // the part of the memory limit that the runtimes of a script may use
 )
@@ -69,7 +67,8 @@ const (
 // maxRuntimes returns how many runtimes a script may have: as many as fit into a part of the
 // process's memory limit.
 func maxRuntimes(limit int64, data int) int {
-	return int(min(max(runtimeBudget(limit)/int64(runtimeMemory+data*dataMemory), leastRuntimes), mostRuntimes))
+	fit := max(runtimeBudget(limit)/int64(runtimeMemory+data*dataMemory), leastRuntimes)
+	return int(min(fit, int64(goruntime.GOMAXPROCS(0)+mostSpares)))
 }
 
 func runtimeBudget(limit int64) int64 {
@@ -79,16 +78,21 @@ func runtimeBudget(limit int64) int64 {
 	return limit / budgetDivisor
 }
 
-// acquire reserves a runtime for one call. It returns nil if none becomes idle within the
-// timeout of the script, not counting the time in which a runtime parses an input.
-func (s *Script) acquire() *runtime {
+// acquire reserves a runtime for one call. It returns nil if the script is too busy, and also the response to a
+// request that has ended during the wait.
+func (s *Script) acquire(r LiveRequest) (_ *runtime, refused *Respond) {
 	if rt, _ := s.pool.recent.Get().(*runtime); rt != nil && rt.ticket.begin() {
-		return rt
+		return rt, nil
 	}
 	if rt := s.pool.scan(); rt != nil {
-		return rt
+		return rt, nil
 	}
-	return s.waitForRuntime()
+	var rt *runtime
+	if refused = r.WaitForTurn(func() { rt = s.waitForRuntime() }); refused != nil && rt != nil {
+		s.release(rt)
+		return nil, refused
+	}
+	return rt, refused
 }
 
 func (p *pool) scan() *runtime {
@@ -98,80 +102,6 @@ func (p *pool) scan() *runtime {
 		}
 	}
 	return nil
-}
-
-// waitForRuntime queues for a runtime, and has further ones created meanwhile.
-func (s *Script) waitForRuntime() *runtime {
-	p := &s.pool
-	turn := p.join() // before the scan: a call that ends afterwards sees it
-	defer p.leave(turn)
-	if rt := p.scan(); rt != nil {
-		return rt
-	}
-	if p.count() < goruntime.GOMAXPROCS(0) {
-		s.grow()
-	}
-	s.watch() // the calls that hold the runtimes may be stuck
-	step := s.options.Timeout / growDivisor
-	more := time.NewTicker(step)
-	defer more.Stop()
-	watch := stopwatch{time.Now(), s.options.processTime()}
-	for left := s.options.Timeout; ; {
-		ticked := false
-		select {
-		case <-turn:
-		case <-more.C:
-			ticked = true
-		}
-		if rt := p.scan(); rt != nil { // also at a tick, since the requests ahead may be waiting for a processor
-			return rt
-		}
-		if !ticked {
-			continue
-		}
-		elapsed, _ := watch.lap(time.Now(), s.options.processTime(), step)
-		if !p.isParsing() {
-			left -= min(elapsed, step)
-		}
-		if left < step/2 {
-			return nil
-		}
-		if p.isDueToGrow(turn, step) {
-			s.grow()
-		}
-	}
-}
-
-// join adds a request to the queue, and returns the channel that wakes it.
-func (p *pool) join() chan struct{} {
-	turn := make(chan struct{}, 1)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.queue = append(p.queue, turn)
-	p.waiting.Add(1)
-	return turn
-}
-
-// isDueToGrow reports whether a waiting request should add a runtime. That is up to the first one, but
-// another takes over after an interval, since the first may be waiting for a processor.
-func (p *pool) isDueToGrow(turn chan struct{}, interval time.Duration) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	due := p.queue[0] == turn || time.Since(p.grown) >= interval
-	if due {
-		p.grown = time.Now()
-	}
-	return due
-}
-
-// leave removes a request from the queue. It wakes the next one, since another runtime may be idle.
-func (p *pool) leave(turn chan struct{}) {
-	p.mu.Lock()
-	i := slices.Index(p.queue, turn)
-	p.queue = slices.Delete(p.queue, i, i+1)
-	p.waiting.Add(-1)
-	p.mu.Unlock()
-	p.wakeFirst()
 }
 
 // count returns the number of runtimes, including those that are being created.
@@ -188,7 +118,7 @@ func (p *pool) count() int {
 // isBusy reports whether a runtime is in use or being created.
 func (p *pool) isBusy() bool { return p.has(func(is phase) bool { return is != idle }) }
 
-func (p *pool) isParsing() bool { return p.has(func(is phase) bool { return is == parsing }) }
+func (p *pool) hasIdle() bool { return p.has(func(is phase) bool { return is == idle }) }
 
 func (p *pool) has(match func(phase) bool) bool {
 	for i := range p.highest.Load() {
@@ -199,43 +129,22 @@ func (p *pool) has(match func(phase) bool) bool {
 	return false
 }
 
-// wakeFirst makes the first waiting request look for an idle runtime.
-func (p *pool) wakeFirst() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if len(p.queue) > 0 && len(p.queue[0]) == 0 {
-		p.queue[0] <- struct{}{}
-	}
-}
-
-// release ends the call on rt. It returns false if the deadline had passed; rt is then
-// discarded and replaced.
-func (s *Script) release(rt *runtime) bool {
-	if rt.broken {
+// release ends the call on rt. A runtime that is broken or was interrupted is replaced.
+func (s *Script) release(rt *runtime) {
+	rt.stopMeasuring()
+	switch {
+	case rt.broken || !rt.ticket.end():
 		s.discard(rt)
-		return true
-	}
-	if !rt.ticket.end() {
-		s.discard(rt)
-		return false
-	}
-	if s.pool.waiting.Load() > 0 {
+	case s.pool.waiting.Load() > 0:
 		s.pool.wakeFirst()
-	} else if rt.slot < s.pool.permanent { // others are used only when needed, so that they become idle
+	case rt.slot < s.pool.permanent: // others are used only when needed, so that they become idle
 		s.pool.recent.Put(rt)
 	}
-	return true
-}
-
-// retireAfterCall is release for a runtime that must not be used again.
-func (s *Script) retireAfterCall(rt *runtime) bool {
-	inTime := rt.ticket.live() || rt.broken
-	s.discard(rt)
-	return inTime
 }
 
 // discard takes a runtime out of service, unless the watchdog has already done so.
 func (s *Script) discard(rt *runtime) {
+	rt.stopMeasuring()
 	if rt.ticket.retire() {
 		s.replace(rt)
 		return
@@ -252,10 +161,9 @@ func (s *Script) replace(rt *runtime) {
 	}
 }
 
-// grow starts to create a runtime if more requests wait than runtimes are being
-// created.
-func (s *Script) grow() {
-	if s.pool.building.Load() < s.pool.waiting.Load() {
+// growFor starts to create a runtime, unless one is being created for each of so many requests.
+func (s *Script) growFor(requests int) {
+	if int(s.pool.building.Load()) < requests {
 		s.addRuntime()
 	}
 }
@@ -317,6 +225,7 @@ func (s *Script) finishBuild(rt *runtime) {
 	if err == nil {
 		err = rt.runTopLevel()
 	}
+	rt.stopMeasuring()
 	switch {
 	case err == nil && rt.ticket.end():
 	case rt.ticket.retire():
@@ -335,6 +244,7 @@ func (s *Script) finishBuild(rt *runtime) {
 // abandoned.
 func (s *Script) built(rt *runtime, err error) {
 	s.pool.building.Add(-1) // before Load returns: requests that wait compare their number with it
+	s.pool.failing.Store(err != nil)
 	rt.built <- err
 	s.pool.wakeFirst()
 	s.taskGroup.done()

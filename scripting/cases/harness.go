@@ -68,9 +68,6 @@ func (b *Harness) RouteOnce(r scripting.Request, at scripting.CallOptions) (d sc
 func (b *Harness) ask(route func() scripting.Decision) (d scripting.Decision, console []string) {
 	b.console.take()
 	d = route()
-	for tries := 0; d.Outcome == scripting.Busy && tries < maxTries; tries++ {
-		d = route()
-	}
 	return d, b.console.take()
 }
 
@@ -83,10 +80,6 @@ func (b *Harness) reportWarnings(r *Report) {
 		}
 	}
 }
-
-// maxTries limits how often a call is repeated that finds no idle runtime, because the
-// runtime of the previous call may still be being replaced.
-const maxTries = 1000
 
 // logLines collects the console output of a case. It implements logrus.Hook.
 type logLines struct {

@@ -119,7 +119,6 @@ func (r *Request) BeforeLongCall() {
 			return nil
 		})
 	}
-	r.ticket.NeedsCPU()
 }
 
 // Method returns the method as received.

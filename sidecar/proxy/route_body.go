@@ -46,24 +46,6 @@ func (r *Request) ReadBody(more func(part []byte) bool) (body []byte, complete b
 // largeBody is the size from which parsing a body counts as a long computation.
 const largeBody = 16 << 10
 
-// Wait calls f, which may block: its time does not count for Router.Limit. Only Route may call it, and
-// Route has to end after an error.
-func (r *Request) Wait(f func() error) error {
-	began, limited := r.server.clock(), r.ticket.Exists()
-	if !r.inTime() {
-		return stream.ErrStopped
-	}
-	err := f()
-	r.waited += r.server.clock() - began
-	if limited && !r.renewTicket() {
-		return &Fault{Status: http.StatusServiceUnavailable, Type: "proxy_internal_error", Detail: "too many router calls are stuck", RetryAfter: true}
-	}
-	return err
-}
-
-// Waited returns how long Wait and ReadBody have taken.
-func (r *Request) Waited() time.Duration { return r.waited }
-
 // EarlyBody returns the whole body if it is known: ReadBody has read it, or there is none. Otherwise
 // it returns nil.
 func (r *Request) EarlyBody() []byte {

@@ -51,6 +51,11 @@ func (c *requestCopy) Wait(f func()) *scripting.Respond {
 	return c.passOn(func(r scripting.LiveRequest) *scripting.Respond { return r.Wait(f) })
 }
 
+// WaitForTurn implements scripting.LiveRequest.
+func (c *requestCopy) WaitForTurn(f func()) *scripting.Respond {
+	return c.passOn(func(r scripting.LiveRequest) *scripting.Respond { return r.WaitForTurn(f) })
+}
+
 // ReserveParsed implements scripting.LiveRequest.
 func (c *requestCopy) ReserveParsed(bytes int64) *scripting.Respond {
 	return c.passOn(func(r scripting.LiveRequest) *scripting.Respond { return r.ReserveParsed(bytes) })

@@ -10,7 +10,6 @@ import (
 	"syscall"
 	"testing"
 
-	"outrider/integration/testkit/scripttest"
 	"outrider/integration/testkit/testcache"
 )
 
@@ -50,13 +49,4 @@ func parallel(t *testing.T) {
 	if !measuring() {
 		t.Parallel()
 	}
-}
-
-// scriptTimeout returns the script.timeout of sidecars under load. Only a measurement has the default, because a busy
-// machine can stall a container for longer.
-func scriptTimeout() string {
-	if measuring() {
-		return "100ms"
-	}
-	return scripttest.Timeout.String()
 }

@@ -27,7 +27,6 @@ services:
   sidecar-a: &sidecar
     environment:
       OUTRIDER_SCRIPT__RECORD: "5000"                 # all requests of a test
-      OUTRIDER_SCRIPT__TIMEOUT: ${SCRIPT_TIMEOUT}
     healthcheck: *checks
     depends_on:                                       # so that no test begins with failed checks
       app-a: &started { condition: service_started }

@@ -7,7 +7,7 @@ import (
 )
 
 // Timeout is the deadline of a script's calls, its top level and its tests, in every test that is not about that
-// deadline. A call is charged with the CPU time of the whole process, and so with that of parallel tests. This is
+// deadline. The race detector makes calls ten times as slow, and some tests have large inputs. This is
 // the most that script.timeout allows.
 const Timeout = 10 * time.Second
 

@@ -25,6 +25,9 @@ type LiveRequest interface {
 	BeforeLongCall()
 	// Wait calls f, which may block, outside that time limit.
 	Wait(f func()) (refused *decision.Respond)
+	// WaitForTurn is Wait for a call that lacks a runtime or a processor, and not an input. The limit begins again
+	// afterwards. It refuses a request whose client has left meanwhile.
+	WaitForTurn(f func()) (refused *decision.Respond)
 
 	// MaxBody returns the largest body that ReadBody returns, in bytes. If it is 0, req.json and req.form are
 	// undefined, and req.rawBody is empty.
@@ -84,6 +87,9 @@ func (Offline) Wait(f func()) *decision.Respond {
 	f()
 	return nil
 }
+
+// WaitForTurn implements [LiveRequest].
+func (o Offline) WaitForTurn(f func()) *decision.Respond { return o.Wait(f) }
 
 // MaxBody implements [LiveRequest].
 func (Offline) MaxBody() int64 { return 0 }

@@ -7,9 +7,7 @@
 // calls get no ticket.
 //
 // Time in which the process is paused or throttled must not use up the limit. So the watchdog looks at a
-// ticket repeatedly during the second half of the limit, and takes it only after all these looks. A CPU
-// quota can also stop a call's thread while the looks go on. So if a look was late, or the call is known to
-// compute, the process must have executed for that half as well.
+// ticket repeatedly, and takes it only after all these looks.
 package watchdog
 
 import (
@@ -29,8 +27,6 @@ type Watchdog[X any] struct {
 	stuck  atomic.Int32 // calls whose exchange was taken and that have not returned
 	serial atomic.Uint32
 	alarm  *alarm.Alarm
-
-	cpuTime func() time.Duration
 }
 
 type slot[X any] struct {
@@ -39,10 +35,8 @@ type slot[X any] struct {
 
 	// The watchdog may overwrite these just after another ticket was issued. It then looks at that one early.
 	looksLeft, nextLook, lookEvery atomic.Int64 // a number; milliseconds
-	used                           atomic.Int64 // milliseconds of CPU time at the first look; negative before it
-	needsCPU                       atomic.Bool
 
-	_ [12]byte // one cache line per slot
+	_ [24]byte // one cache line per slot
 }
 
 // The states of a slot. While a ticket is out, the state holds slotOut and, in the bits
@@ -55,12 +49,14 @@ const (
 
 	slotBits = 2
 
-	blockSize     = 64
-	maxSlots      = 64 * blockSize
-	maxStuck      = 64
-	ticketLooks   = 16
-	extraLooks    = 20 * ticketLooks // for a call that needs CPU time; enough with 5 % of a processor
-	shortestPause = 25               // milliseconds by which a look is late
+	blockSize  = 64
+	maxSlots   = 64 * blockSize
+	maxStuck   = 64
+	leastLooks = 16
+
+	// Only the alarm makes Go preempt a call that keeps the only processor. So other requests wait for at most
+	// this many milliseconds, however long the limit is.
+	longestInterval = 220
 )
 
 // Ticket is the right of a call to continue its exchange. The zero value is no ticket.
@@ -72,16 +68,9 @@ type Ticket[X any] struct {
 // Exists reports whether t was issued.
 func (t Ticket[X]) Exists() bool { return t.slot != nil }
 
-// NeedsCPU says that the call is going to compute for long. It does nothing without a ticket.
-func (t Ticket[X]) NeedsCPU() {
-	if t.Exists() {
-		t.slot.needsCPU.Store(true)
-	}
-}
-
 // New returns a watchdog, which takes no ticket before Run.
 func New[X any]() *Watchdog[X] {
-	w := &Watchdog[X]{slots: make([]slot[X], maxSlots), alarm: alarm.New(), cpuTime: procs.CPUTime}
+	w := &Watchdog[X]{slots: make([]slot[X], maxSlots), alarm: alarm.New()}
 	w.blocks.Store(1)
 	return w
 }
@@ -98,12 +87,11 @@ func (w *Watchdog[X]) Issue(x *X, limit time.Duration) (Ticket[X], bool) {
 	}
 	s.x = x
 	deadline := w.alarm.Now() + limit.Milliseconds() + 1 // Now has dropped a part of a millisecond
-	every := limit.Milliseconds() / 2 / ticketLooks
-	first := deadline - every*ticketLooks
-	s.looksLeft.Store(ticketLooks)
+	looks := max(limit.Milliseconds()/longestInterval, leastLooks)
+	every := limit.Milliseconds() / looks
+	first := deadline - every*(looks-1)
+	s.looksLeft.Store(looks)
 	s.lookEvery.Store(every)
-	s.used.Store(-1)
-	s.needsCPU.Store(false)
 	s.nextLook.Store(first)
 	t := Ticket[X]{s, uint64(deadline)<<slotBits | slotOut}
 	s.state.Store(t.state)
@@ -165,7 +153,7 @@ func (w *Watchdog[X]) takeOverdue(now int64, resume func(*X)) (next int64) {
 		if word < slotOut {
 			continue
 		}
-		if due, expired := w.look(s, now, int64(word>>slotBits)); !expired {
+		if due, expired := s.look(now, int64(word>>slotBits)); !expired {
 			next = min(next, due)
 			continue
 		}
@@ -182,17 +170,12 @@ func (w *Watchdog[X]) takeOverdue(now int64, resume func(*X)) (next int64) {
 }
 
 // look reports whether the ticket in a slot has expired. If not, it returns the time of the next look.
-func (w *Watchdog[X]) look(s *slot[X], now, deadline int64) (next int64, expired bool) {
+func (s *slot[X]) look(now, deadline int64) (next int64, expired bool) {
 	due, every := s.nextLook.Load(), s.lookEvery.Load()
 	if due > now {
 		return due, false
 	}
-	used := w.cpuTime().Milliseconds()
-	if first := s.used.CompareAndSwap(-1, used); !first && now-due >= shortestPause {
-		s.needsCPU.Store(true)
-	}
-	starved := s.needsCPU.Load() && used-s.used.Load() < every*ticketLooks
-	if left := s.looksLeft.Add(-1); left < 0 && !starved || left < -extraLooks {
+	if s.looksLeft.Add(-1) <= 0 {
 		return deadline, deadline <= now
 	}
 	next = now + every

@@ -99,23 +99,23 @@ func TestAStuckRouteKeepsItsSlotUntilItReturns(t *testing.T) {
 	g := New[exchange]()
 	tickets := make([]Ticket[exchange], maxSlots)
 	for i := range tickets {
-		issued, ok := g.Issue(new(exchange), time.Duration(i)*time.Hour+time.Minute)
+		issued, ok := g.Issue(new(exchange), time.Duration(i)*time.Minute+time.Second)
 		if !ok {
 			t.Fatalf("no ticket for exchange %d", i)
 		}
 		tickets[i] = issued
 	}
 	taken := 0
-	for now := int64(0); now <= 10*time.Hour.Milliseconds(); {
+	for now := int64(0); now <= 3*time.Minute.Milliseconds(); {
 		now = g.takeOverdue(now, func(*exchange) { taken++ })
 	}
-	if taken != 10 {
-		t.Errorf("%d tickets were overdue, want 10", taken)
+	if taken != 3 {
+		t.Errorf("%d tickets were overdue, want 3", taken)
 	}
 	if _, ok := g.Issue(new(exchange), 0); ok {
 		t.Error("a ticket was issued while every slot is held")
 	}
-	if g.Redeem(tickets[3]) {
+	if g.Redeem(tickets[2]) {
 		t.Error("a ticket that was taken could be handed in")
 	}
 	if _, ok := g.Issue(new(exchange), 0); !ok {
@@ -136,7 +136,7 @@ func TestTheWatchdogSleepsBesideRoutesThatAreStuckForEver(t *testing.T) {
 		t.Fatal("a ticket is out, and the watchdog would sleep for ever")
 	}
 	taken := 0
-	for range ticketLooks + 1 {
+	for range time.Minute.Milliseconds()/longestInterval + 1 {
 		due = g.takeOverdue(due, func(*exchange) { taken++ })
 	}
 	if due != alarm.Never || taken != 1 {
@@ -144,9 +144,9 @@ func TestTheWatchdogSleepsBesideRoutesThatAreStuckForEver(t *testing.T) {
 	}
 }
 
-func TestAPauseOfTheProcessLeavesARouteHalfOfItsLimit(t *testing.T) {
+func TestAPauseOfTheProcessCountsAsOneLook(t *testing.T) {
 	const limit = 640 * time.Millisecond
-	for pause, want := range map[int64]int64{0: 641, 600: 920, 5000: 5320} {
+	for pause, want := range map[int64]int64{0: 641, 600: 1200, 5000: 5600} {
 		faketime.Test(t, func(t *testing.T) {
 			g, takenAt := New[exchange](), int64(0)
 			g.Issue(new(exchange), limit)
@@ -160,21 +160,12 @@ func TestAPauseOfTheProcessLeavesARouteHalfOfItsLimit(t *testing.T) {
 	}
 }
 
-func TestAThrottledRouteCanExecuteForHalfOfItsLimit(t *testing.T) {
-	const limit = 640 * time.Millisecond
-	for period, computes := range map[int64]bool{100: false, 1: true} { // with a period of 1 ms, no look is late
-		g, used, taken := New[exchange](), time.Duration(0), false
-		g.cpuTime = func() time.Duration { return used }
-		issued, _ := g.Issue(new(exchange), limit)
-		if computes {
-			issued.NeedsCPU()
+func TestTheAlarmRingsEarlyHoweverLongTheLimitIs(t *testing.T) {
+	faketime.Test(t, func(t *testing.T) {
+		g := New[exchange]()
+		g.Issue(new(exchange), 10140*time.Millisecond)
+		if first := g.takeOverdue(0, nil); first > 2*longestInterval {
+			t.Errorf("the first look is at %d ms", first)
 		}
-		for now := g.alarm.Now(); !taken && used <= limit; now += period {
-			used += time.Duration(period) * time.Millisecond / 10
-			g.takeOverdue(now, func(*exchange) { taken = true })
-		}
-		if !taken || used < limit/2 {
-			t.Errorf("period of %d ms: taken: %v, after %v of CPU time", period, taken, used)
-		}
-	}
+	})
 }
