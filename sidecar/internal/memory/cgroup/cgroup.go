@@ -21,6 +21,9 @@ type Group struct {
 
 // Open returns the group that gives this process its memory limit, which has the given size in bytes. That is
 // the process's own group or an ancestor; nil if no cgroup has this limit. root is "/" except in tests.
+//
+// A container may see none of its ancestors, as on AWS Fargate. Version 1 still tells their limit. Then the result is the
+// highest visible group, whose usage lacks that of the other containers.
 func Open(root string, limit int64) *Group {
 	groups, _ := os.ReadFile(path.Join(root, "proc/self/cgroup"))
 	for line := range strings.Lines(string(groups)) {
@@ -30,7 +33,7 @@ func Open(root string, limit int64) *Group {
 			continue
 		}
 		for name := path.Join("/", own); ; name = path.Dir(name) {
-			if g := open(path.Join(root, "sys/fs/cgroup", controllers, name), controllers == "", limit); g != nil {
+			if g := open(path.Join(root, "sys/fs/cgroup", controllers, name), controllers == "", name == "/", limit); g != nil {
 				return g
 			}
 			if name == "/" {
@@ -41,13 +44,14 @@ func Open(root string, limit int64) *Group {
 	return nil
 }
 
-// open returns nil unless dir is a group with this limit.
-func open(dir string, unified bool, limit int64) *Group {
+// open returns nil unless dir is a group with this limit, or the top one and inherits it.
+func open(dir string, unified, isTop bool, limit int64) *Group {
 	g, limitFile, usageFile := &Group{version: 2, limit: limit}, "memory.max", "memory.current"
 	if !unified {
 		g.version, limitFile, usageFile = 1, "memory.limit_in_bytes", "memory.usage_in_bytes"
 	}
-	if written, _ := os.ReadFile(path.Join(dir, limitFile)); number(written) != limit {
+	written, _ := os.ReadFile(path.Join(dir, limitFile))
+	if number(written) != limit && (!isTop || inheritedLimit(dir) != limit) {
 		return nil
 	}
 	g.usage, _ = os.Open(path.Join(dir, usageFile))
@@ -58,6 +62,11 @@ func open(dir string, unified bool, limit int64) *Group {
 		return nil
 	}
 	return g
+}
+
+func inheritedLimit(dir string) int64 {
+	stat, _ := os.ReadFile(path.Join(dir, "memory.stat"))
+	return value(stat, "hierarchical_memory_limit ")
 }
 
 // Limit returns the memory limit in bytes.
@@ -90,6 +99,12 @@ func (g *Group) Usage(sockets int) Usage {
 	stat := head[:readHead(g.stat, head[:])]
 	cache := value(stat, "slab_reclaimable ") - int64(sockets)*socketInCache
 	return Usage{Needed: usage - value(stat, "active_file ") - value(stat, "inactive_file ") - max(cache, 0), Buffers: value(stat, "sock ")}
+}
+
+// Room returns the bytes that the group has left, for a process that does not know the others.
+func (g *Group) Room() int64 {
+	counts, _ := os.ReadFile("/proc/self/net/sockstat")
+	return g.limit - g.Usage(int(value(counts, "sockets: used "))).Needed
 }
 
 // ChargesBuffers reports whether socket buffers count for the limit, as they do in version 2.

@@ -115,3 +115,15 @@ func FuzzValueIsFromAWholeLine(f *testing.F) {
 		}
 	})
 }
+
+func TestTheLimitOfAHiddenParentCounts(t *testing.T) {
+	for inherited, found := range map[int64]bool{limit: true, 2 * limit: false} {
+		g := openIn(t, "4:memory:/ecs/task/container", map[string]any{
+			"/memory/memory.limit_in_bytes": math.MaxInt64 &^ 4095, "/memory/memory.usage_in_bytes": 5 << 20,
+			"/memory/memory.stat": fmt.Sprint("hierarchical_memory_limit ", inherited),
+		})
+		if (g != nil) != found || found && g.Room() != limit-5<<20 {
+			t.Errorf("with an inherited limit of %d: %+v", inherited, g)
+		}
+	}
+}
