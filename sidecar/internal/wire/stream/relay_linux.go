@@ -4,9 +4,15 @@ package stream
 
 import "golang.org/x/sys/unix"
 
-// relaysPerBatch limits the events of one batch whose input the poller relays itself. Tasks get the
-// others, so that a busy sidecar can use further processors.
-const relaysPerBatch = 64
+const (
+	// relaysPerBatch limits the events of one batch whose input the poller relays itself. Tasks get the others, so
+	// that a busy sidecar can use further processors, unless a task for each would take too much memory.
+	relaysPerBatch = 64
+
+	// longestMessage is the input of one connection that the poller relays, in bytes. More is the beginning of a long
+	// transfer. It is all that a receive buffer of the initial size holds.
+	longestMessage = 128 << 10
+)
 
 // passOrRelay is pass, but starts no task for input that the poller can relay.
 func (p *poller) passOrRelay(e *unix.EpollEvent) {
@@ -34,22 +40,26 @@ func (t *polled) relay(buffer []byte) bool {
 		return false
 	}
 	t.loop.governor.NoteWork()
-	n, err := t.tryRaw(storage{memory: buffer})
-	if n == 0 {
-		t.readErr = err
-		return false
+	for total := 0; ; {
+		n, err := t.tryRaw(storage{memory: buffer})
+		if n == 0 {
+			t.readErr = err
+			return total > 0 && err == nil && t.idle()
+		}
+		rest := buffer[:n]
+		if total += n; total <= longestMessage {
+			written, err := to.writeRawNow(rest)
+			r.Relayed(written, err)
+			rest = rest[written:]
+		}
+		switch {
+		case len(rest) > 0:
+			t.readBy.Store(0)
+			t.grow(len(rest))
+			t.w = copy(t.buf.B, rest)
+			return false
+		case n < len(buffer):
+			return t.idle() // with its old deadline, at which the handler computes the next one
+		}
 	}
-	rest := buffer[:n]
-	if n < len(buffer) { // else it is the beginning of a long transfer
-		n, err = to.writeRawNow(rest)
-		r.Relayed(n, err)
-		rest = rest[n:]
-	}
-	if len(rest) == 0 {
-		return t.idle() // with its old deadline, at which the handler computes the next one
-	}
-	t.readBy.Store(0)
-	t.grow(len(rest))
-	t.w = copy(t.buf.B, rest)
-	return false
 }
