@@ -140,7 +140,7 @@ func (a *App) wireObservers(c *config.Config) {
 // wireProxy creates the proxy with its memory limits, and the captures, whose connections it serves.
 func (a *App) wireProxy(c *config.Config, loop *stream.Loop) {
 	o := &a.options
-	if o.SocketMemory != nil {
+	if o.SocketMemory != nil || o.Container != nil {
 		a.socketMemory = sockmem.New(o.TotalMemory, o.SocketMemory, o.Log)
 		loop.LimitSocketMemory(a.socketMemory)
 	}

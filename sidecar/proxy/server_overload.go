@@ -25,6 +25,7 @@ func (h *overloadHost) Sockets() (all, clients, longLived int) {
 
 func (h *overloadHost) LimitGrowth(bytes int64) { h.loop.LimitGrowth(bytes) }
 func (h *overloadHost) RequestMemory() int64    { return h.budget.RequestMemory() }
+func (h *overloadHost) InUnixSockets() int64    { return h.loop.InUnixSockets() }
 func (h *overloadHost) ReleaseUnused()          { h.loop.EndIdleWorkers() }
 func (h *overloadHost) EvictIdle() bool         { return (*Server)(h).evictIdle("memory") }
 

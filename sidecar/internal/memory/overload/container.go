@@ -33,7 +33,16 @@ type Usage struct {
 	Heap      int64 // Heap is all that the Go runtime holds.
 	Garbage   int64 // Garbage is the part of Heap that a collection would free.
 
-	FreeBuffers bool // Socket buffers do not count for the limit.
+	FreeBuffers bool // The buffers of TCP sockets do not count for the limit.
+}
+
+// withUnixSockets adds the bytes in their buffers. Version 2 counts them as other memory of the kernel, and in version 1
+// they cannot be told from its caches.
+func (u Usage) withUnixSockets(bytes int64) Usage {
+	if u.Buffers += bytes; u.FreeBuffers {
+		u.Container += bytes
+	}
+	return u
 }
 
 // Container is the Memory of this process's container.

@@ -25,6 +25,8 @@ type Host interface {
 	Sockets() (all, clients, longLived int)
 	// RequestMemory returns the bytes that running and waiting requests take.
 	RequestMemory() int64
+	// InUnixSockets returns the bytes in the buffers of Unix sockets.
+	InUnixSockets() int64
 	// EvictIdle closes an idle client connection, and reports whether there was one.
 	EvictIdle() bool
 	// ReleaseUnused gives up the memory that the server keeps for reuse.
@@ -239,7 +241,7 @@ func (g *Guard) measure() {
 	r := reading{limit: g.memory.Limit(), resetting: time.Since(g.resetAt) < cautionTime}
 	r.sockets, r.clients, r.longLived = g.host.Sockets()
 	r.requests = g.host.RequestMemory()
-	r.Usage = g.memory.Usage(r.sockets)
+	r.Usage = g.memory.Usage(r.sockets).withUnixSockets(g.host.InUnixSockets())
 	r.filling = g.buffers.add(r.Buffers, time.Now())
 	g.last, g.admitted, g.readAt = r, 0, time.Now()
 	g.unread.Store(r.room(survival) / 2)

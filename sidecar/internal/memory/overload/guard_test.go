@@ -18,6 +18,8 @@ type model struct {
 	requests               int64 // a part of live
 	live, garbage          int64
 	buffers                int64 // all of them belong to slow clients
+	unix                   int64
+	freeBuffers            bool
 	sockets, tunnels, idle int
 	heapLimit, growth      int64
 	readings, collections  int
@@ -37,6 +39,7 @@ func (m *model) LimitHeap(bytes int64)         { m.heapLimit = bytes }
 func (m *model) Collect()                      { m.garbage, m.collections = 0, m.collections+1 }
 func (*model) ReleaseUnused()                  {}
 func (m *model) RequestMemory() int64          { return m.requests }
+func (m *model) InUnixSockets() int64          { return m.unix }
 func (*model) ShrinkCode()                     {}
 func (*model) NextCollection() <-chan struct{} { return nil }
 func (m *model) Sockets() (all, clients, longLived int) {
@@ -45,7 +48,7 @@ func (m *model) Sockets() (all, clients, longLived int) {
 
 func (m *model) Usage(int) Usage {
 	m.readings++
-	return Usage{Container: m.used(), Buffers: m.buffers, Heap: m.live + m.garbage, Garbage: m.garbage}
+	return Usage{Container: m.used(), Buffers: m.buffers, Heap: m.live + m.garbage, Garbage: m.garbage, FreeBuffers: m.freeBuffers}
 }
 
 func (m *model) LimitGrowth(bytes int64) { m.growth = bytes }
@@ -298,4 +301,24 @@ func TestPoolsAreNotCollectedWhileBuffersFill(t *testing.T) {
 			t.Errorf("%d collections while the buffers fill, and %d in all", filling, m.collections)
 		}
 	})
+}
+
+func TestACrowdLeavesRoomForCommands(t *testing.T) {
+	for _, freeBuffers := range []bool{false, true} {
+		faketime.Test(t, func(t *testing.T) {
+			m, g := newModel(64 * mib)
+			m.freeBuffers = freeBuffers
+			if n := m.addTunnels(g); n < 3000 || m.limit-m.used() < commandsCost {
+				t.Errorf("%d tunnels take %d MiB", n, m.used()/mib)
+			}
+		})
+	}
+}
+
+func TestUnixSocketsCountWhereTheKernelHidesThem(t *testing.T) {
+	m, g := newModel(64 * mib)
+	m.freeBuffers, m.unix = true, 55*mib
+	if g.NoteEvents(1); m.growth >= 0 {
+		t.Errorf("requests may take %d more bytes", m.growth)
+	}
 }

@@ -10,6 +10,8 @@ const (
 	messageCost = 4 << 10
 	// inputCost is that of a full receive buffer of the initial size.
 	inputCost = 128 << 10
+	// commandsCost is that of two further processes of the program, such as a health check and `outrider status`.
+	commandsCost = 12 << 20
 )
 
 // A Priority is the margin that must stay free when something is admitted, in eighths of the reserve. So as the memory
@@ -107,13 +109,14 @@ func (r reading) incoming() int64 {
 }
 
 // roomForClients is room for new clients. It allows for a message for each client, which may use a part of the margin.
-// They may all leave while the sidecar has no CPU, and the kernel accepts their FINs even beyond the limit.
+// They may all leave while the sidecar has no CPU, and the kernel accepts their FINs even beyond the limit. A crowd
+// also leaves room for commands, since Kubernetes kills the whole container if one does not fit.
 func (r reading) roomForClients(p Priority) int64 {
 	if p != LongLived && r.hasFewOrdinaryClients() && !r.buffersMuch() {
 		return r.room(survival) // pages are served, however far long-lived connections have got
 	}
-	messages := r.messages(r.clients) - r.margin(survival)
-	return r.free(max(messages, r.incoming())) + r.reusable() - r.margin(p)
+	sudden := max(r.messages(r.clients), min(commandsCost, r.traffic()/2)) - r.margin(survival)
+	return r.free(max(sudden, r.incoming())) + r.reusable() - r.margin(p)
 }
 
 // lastsWithoutRequests reports whether a room would be negative even after the present requests have ended. Only

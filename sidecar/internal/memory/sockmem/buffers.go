@@ -14,6 +14,7 @@ type buffers struct {
 	input, output  pressure // the bounds of these pressures are set
 	dense          bool     // see receiveBuffer
 	sizing         sizing
+	sendBuffer     int // the size of a Unix socket's before its bound; 0 until then
 	// After the pressure, the receive buffer grows to restoreTo. So far, it has got room for restored bytes.
 	restoreTo, restored int
 }
@@ -69,10 +70,18 @@ func boundAll(sockets iter.Seq[*buffers], p pressure, spare int64) {
 }
 
 func (b *buffers) fitOutput(p pressure) {
-	if b.output != p {
-		b.output = p
-		b.socket.Control(func(fd int) { limitUnsent(fd, p.unsentBound()) })
+	if b.output == p {
+		return
 	}
+	b.output = p
+	b.socket.Control(func(fd int) {
+		if !b.socket.IsUnix() {
+			limitUnsent(fd, p.unsentBound())
+			return
+		}
+		b.sendBuffer = cmp.Or(b.sendBuffer, sendBuffer(fd))
+		resizeSendBuffer(fd, cmp.Or(p.unsentBound(), b.sendBuffer))
+	})
 }
 
 // inspect returns the zero value unless the socket is one of TCP.

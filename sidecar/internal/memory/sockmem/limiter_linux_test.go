@@ -2,6 +2,7 @@ package sockmem
 
 import (
 	"net"
+	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -63,10 +64,12 @@ type socket struct {
 	raw   syscall.RawConn
 	meter Meter
 	http2 bool
+	unix  bool
 }
 
 func (s *socket) Control(f func(int))  { s.raw.Control(func(fd uintptr) { f(int(fd)) }) }
 func (s *socket) FlowControlled() bool { return s.http2 }
+func (s *socket) IsUnix() bool         { return s.unix }
 func (s *socket) size() int            { return s.option(unix.SOL_SOCKET, unix.SO_RCVBUF) }
 
 func (s *socket) option(level, name int) (value int) {
@@ -192,5 +195,50 @@ func TestSocketsAreBoundedEarlierWhileLittleMemoryIsLeft(t *testing.T) {
 	c.expect("one with two thirds", blocked, bounds{true, true})
 	if c.LimitGrowth(limit / 2); c.Usage().Bounded {
 		t.Error("the bounds stay although there is room again")
+	}
+}
+
+// stalledDownload returns a Unix socket that was written to until it was full, and its peer.
+func (c *container) stalledDownload() (s *socket, peer *os.File) {
+	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	own, peer := os.NewFile(uintptr(fds[0]), "own"), os.NewFile(uintptr(fds[1]), "peer")
+	c.t.Cleanup(func() { own.Close(); peer.Close() })
+	raw, _ := own.SyscallConn()
+	s = &socket{raw: raw, unix: true}
+	for piece := make([]byte, 16<<10); ; {
+		n, err := unix.Write(fds[0], piece)
+		if err != nil {
+			return s, peer
+		}
+		c.CountOutput(s, &s.meter, n)
+	}
+}
+
+func TestUnixSocketsAreBoundedWhileTheirPeersLeaveMuchUnread(t *testing.T) {
+	log, _ := test.NewNullLogger()
+	const small = 8 * mib
+	c := &container{t: t, Limiter: New(small, nil, log)}
+	first, peer := c.stalledDownload()
+	usual, peers := first.option(unix.SOL_SOCKET, unix.SO_SNDBUF), []*os.File{peer}
+	for range 50 {
+		_, peer := c.stalledDownload()
+		peers = append(peers, peer)
+	}
+	if c.Tick(); c.InUnixSockets() < small/4 || c.InUnixSockets() > small*3/4 {
+		t.Errorf("the sockets hold %d KiB", c.InUnixSockets()>>10)
+	}
+	if tcp := c.receive(c.connect(), mib); tcp.meter.state.Load() != untracked {
+		t.Error("a TCP socket is bounded, although its buffers do not count")
+	}
+	for _, peer := range peers {
+		peer.Close()
+	}
+	c.Tick()
+	c.CountOutput(first, &first.meter, longTransfer)
+	if size := first.option(unix.SOL_SOCKET, unix.SO_SNDBUF); size != usual || c.InUnixSockets() > 0 {
+		t.Errorf("afterwards the buffer has %d bytes instead of %d, and the sockets hold %d", size, usual, c.InUnixSockets())
 	}
 }

@@ -10,6 +10,20 @@ import (
 // count, so a distant receiver loses no speed. 0 is the system's default.
 func limitUnsent(fd, size int) { set(fd, unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, size) }
 
+// sendBuffer returns the size that resizeSendBuffer sets. It is all that bounds the output of a Unix socket.
+func sendBuffer(fd int) int {
+	size, _ := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUF)
+	return size
+}
+
+func resizeSendBuffer(fd, size int) { set(fd, unix.SOL_SOCKET, unix.SO_SNDBUF, size/2) } // the kernel doubles it
+
+// unreadByPeer returns the memory that the output of a Unix socket takes until its peer has read it.
+func unreadByPeer(fd int) int {
+	bytes, _ := unix.IoctlGetInt(fd, unix.SIOCOUTQ)
+	return bytes
+}
+
 func inspectReceiveBuffer(fd int) receiveBuffer {
 	info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
 	if err != nil {

@@ -5,6 +5,9 @@ package sockmem
 // Only Linux has cgroups, so no socket is bounded on other systems.
 
 func limitUnsent(_, _ int)                   {}
+func sendBuffer(int) int                     { return 0 }
+func resizeSendBuffer(_, _ int)              {}
+func unreadByPeer(int) int                   { return 0 }
 func inspectReceiveBuffer(int) receiveBuffer { return receiveBuffer{} }
 func resizeReceiveBuffer(_, _ int)           {}
 func lockReceiveBuffer(int) bool             { return false }
