@@ -30,6 +30,9 @@ func New(c *config.Config, o Options) (*App, error) {
 	if err := o.Sockets.check(c); err != nil {
 		return nil, err
 	}
+	if err := checkClustersFit(nil, c); err != nil {
+		return nil, err
+	}
 	a := newApp(c, o)
 	a.limitRecord(c) // It changes c, so it comes before the parts that read script.record.
 	loop := newLoop(o.Dial)

@@ -40,6 +40,13 @@ func TestGrowingChatIsRefusedBeforeAPage(t *testing.T) {
 		t.Error("the log does not name the cause")
 	}
 	chat.expectBroadcast(100, 1)
+
+	write(string(s.container)+"/memory.oom.group", "1") // as in Kubernetes
+	var commands sync.WaitGroup
+	for _, name := range []string{"status", "healthcheck"} {
+		commands.Go(func() { s.runInside(t, outrider(name, "-c", "/outrider.yaml")) })
+	}
+	commands.Wait()
 }
 
 func TestThrongsThatAllReconnectKeepTheLimit(t *testing.T) {
@@ -74,6 +81,17 @@ func reconnectAfter(t *testing.T, url string, ends ...func(*throng)) {
 		again.expectAdmitted(n, n)
 		old = again
 	}
+}
+
+func TestLargeBroadcastToClientsThatAllReadKeepsTheLimit(t *testing.T) {
+	const clients = 2800
+	s := startSidecar(t, setup{})
+	chat := newThrong(t, s, webSocket)
+	for range clients / 100 {
+		chat.join(100).Wait()
+	}
+	chat.expectAdmitted(clients, clients)
+	chat.expectBroadcast(20_000, 3)
 }
 
 func TestBroadcastResetsOnlyClientsThatDoNotRead(t *testing.T) {

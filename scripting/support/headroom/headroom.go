@@ -74,7 +74,7 @@ func (l *Limit) freeFor(need int64) int64 {
 type Work struct {
 	// File is the name of the input, and What its kind, as in "the script".
 	File, What string
-	// Size is that of the input, and Estimate the memory that the whole job is likely to need, both in bytes.
+	// Size is that of the input if it is known, and Estimate the memory that the whole job is likely to need, both in bytes.
 	Size, Estimate int64
 	// Remedy says how to need less.
 	Remedy string
@@ -160,6 +160,10 @@ type Error struct {
 
 func (e *Error) Error() string {
 	const mib = 1 << 20
-	return fmt.Sprintf("%s is %d bytes and needs about %d MiB of memory to load, but only %d of %d MiB are free: raise the memory limit, or %s",
-		e.What, e.Size, (e.Need+mib-1)/mib, e.Free/mib, e.Total/mib, e.Remedy)
+	what := e.What
+	if e.Size > 0 {
+		what += fmt.Sprintf(" is %d bytes and", e.Size)
+	}
+	return fmt.Sprintf("%s needs about %d MiB of memory to load, but only %d of %d MiB are free: raise the memory limit, or %s",
+		what, (e.Need+mib-1)/mib, e.Free/mib, e.Total/mib, e.Remedy)
 }

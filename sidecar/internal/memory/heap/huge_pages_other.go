@@ -2,4 +2,4 @@
 
 package heap
 
-func avoidHugePages() {}
+func disableHugePages() {}

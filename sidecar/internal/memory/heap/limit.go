@@ -23,22 +23,45 @@ const smallContainer = 256 << 20
 // the available memory in bytes: the limit or the sidecar's share of it, else the machine's
 // memory, or 0 if neither is known. total includes the share of the app.
 func SetLimit(log logrus.FieldLogger, withApp bool) (own, total int64) {
-	container, _ := memlimit.FromCgroup() // 0 if there is no limit
-	machine, _ := memlimit.FromSystem()
-	limit, available := int64(container), int64(container)
+	limit, total := Available()
+	available := limit
 	if withApp {
 		available = ShareBesideApp(limit)
-	} else if limit > 0 && limit <= smallContainer {
-		avoidHugePages()
+	} else {
+		AvoidHugePages(limit)
+	}
+	if limit > 0 {
+		KeepBelow(available)
 	}
 	switch goal := os.Getenv("GOMEMLIMIT"); {
 	case goal != "":
 		log.WithFields(logrus.Fields{"GOMEMLIMIT": goal, "limit": limit}).Info("memory is kept below GOMEMLIMIT")
 	case limit > 0:
-		debug.SetMemoryLimit(available / 100 * heapShare)
 		log.WithFields(logrus.Fields{"limit": limit, "goal": available / 100 * heapShare}).Info("memory is kept below the container's limit")
 	}
-	return cmp.Or(available, int64(machine)), cmp.Or(limit, int64(machine))
+	return cmp.Or(available, total), total
+}
+
+// KeepBelow makes the garbage collector keep the process below so many bytes, unless GOMEMLIMIT is set.
+func KeepBelow(bytes int64) {
+	if os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(bytes / 100 * heapShare)
+	}
+}
+
+// AvoidHugePages turns those off in a small container, also for the processes that this one starts.
+func AvoidHugePages(limit int64) {
+	if limit > 0 && limit <= smallContainer {
+		disableHugePages()
+	}
+}
+
+// Available returns the container's memory limit in bytes, which is 0 if there is none. total is that limit, else the
+// machine's memory, or 0 if neither is known.
+func Available() (limit, total int64) {
+	container, _ := memlimit.FromCgroup()
+	machine, _ := memlimit.FromSystem()
+	return int64(container), int64(cmp.Or(container, machine))
 }
 
 // DelayFirstCollection moves the first collection from a heap of 4 MiB to one of 16 MiB, which an ordinary start does
