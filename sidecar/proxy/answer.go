@@ -48,7 +48,7 @@ func (x *exchange) forwardResponse() error {
 	x.startResponseBody()
 	x.up.conn.Advance(x.resp.Size)
 	x.conn.SetWriteLimit(x.policy.StreamIdle)
-	if err := x.forwardBody(); err != nil {
+	if err := x.forwardBodyUntilStop(); err != nil {
 		x.filters.abort(err)
 		return x.explainStall(err)
 	}
