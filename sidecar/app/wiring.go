@@ -152,7 +152,7 @@ func (a *App) wireProxy(c *config.Config, loop *stream.Loop) {
 	settings := a.proxySettings(c, a.observers.Load())
 	a.noteDiskLimit(settings)
 	a.proxy = proxy.New(proxy.Options{
-		Log: o.Log, Loop: loop, Memory: o.Container, Processors: o.Processors, Inject: a.overrides.Inject, AppStopsFirst: a.own != nil,
+		Log: o.Log, Loop: loop, Memory: o.Container, Processors: o.Processors, Inject: a.overrides.Inject, AppStopsFirst: a.own != nil, MaxFiles: maxOpenFiles,
 		OnFailure: a.clusters.BackendFailed, OnSuccess: a.clusters.BackendAnswered, OnStopping: a.clusters.BackendStopping,
 		OnAbandoned: a.clusters.BackendAbandoned, OnNoBackend: a.clusters.FindBackend, OnUnrecorded: a.gaps.addUnrecorded, OnWake: a.own.NoteWaker,
 	}, settings)

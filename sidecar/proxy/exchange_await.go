@@ -10,10 +10,11 @@ import (
 
 // waiting is the state of a request's waits.
 type waiting struct {
-	held     bool          // The request counts in Server.held.
-	goneAt   time.Duration // The client counts as gone at this time, on the server's clock. It is 0 until the client closes.
-	holdEnd  time.Duration // holdEnd ends a call's wait for a replica during a shutdown. It is 0 at other times.
-	reported func(bool)    // reported ends the wait that Settings.OnWait was told of. It is nil without one.
+	held          bool          // The request counts in Server.held.
+	goneAt        time.Duration // The client counts as gone at this time, on the server's clock. It is 0 until the client closes.
+	holdEnd       time.Duration // holdEnd ends a call's wait for a replica during a shutdown. It is 0 at other times.
+	descriptorEnd time.Duration // The wait for a file descriptor ends at this time. It is 0 until that begins.
+	reported      func(bool)    // reported ends the wait that Settings.OnWait was told of. It is nil without one.
 }
 
 // Await is the one wait of a request besides those for sockets. It returns nil when a or b, which may be

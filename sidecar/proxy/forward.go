@@ -233,6 +233,9 @@ func (x *forwarding) attempt(a dispatch.Attempt, tunnel bool) (dispatch.Failure,
 	}
 	x.beginAttempt(a.Backend)
 	err := x.connect(a.Backend, a.Fresh)
+	if noDescriptors(err) {
+		err = x.retryWithDescriptor(err, func() error { return x.connect(x.up.backend, a.Fresh) })
+	}
 	x.up.connectUntil = 0
 	if err != nil {
 		x.up.release()

@@ -5,7 +5,6 @@ import (
 	"math/bits"
 	"net/http"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"outrider/sidecar/cluster"
@@ -91,11 +90,6 @@ func isHandshake(err error) bool {
 // isLocal reports whether the sidecar or its settings caused an error, so that it says
 // nothing about the backend.
 func isLocal(err error) bool { return cause.Local(err) || errors.Is(err, stream.ErrStopped) }
-
-// noDescriptors reports whether the process or the system has no file descriptors left.
-func noDescriptors(err error) bool {
-	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
-}
 
 // outcomes holds the results of the last 32 attempts on a backend, the newest in the lowest bit; 1 is a failure.
 type outcomes struct{ failed atomic.Uint32 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
+	"outrider/sidecar/internal/source/folder"
 	"outrider/sidecar/internal/source/php"
 	"outrider/sidecar/internal/wire/stream"
 )
@@ -40,9 +41,13 @@ func (x *forwarding) prepareProgram() error {
 
 // chooseProgram finds what answers the request: a program, or a file.
 func (x *forwarding) chooseProgram() error {
-	program, file, err := x.policy.PHP.Answer(x.folderRequest())
-	if x.program, x.traits = program, (traits{}); err != nil {
-		return x.folderFailed(err)
+	var file *folder.Response
+	err := x.openFile(func() (err error) {
+		x.program, file, err = x.policy.PHP.Answer(x.folderRequest())
+		return err
+	})
+	if x.traits = (traits{}); err != nil {
+		return err
 	}
 	if file != nil {
 		x.found = &folderSource{dir: x.policy.PHP.Dir(), response: file}

@@ -267,6 +267,25 @@ func closeAll(idle []idleConn) (wereOpen int) {
 	return wereOpen
 }
 
+// closeOneIdle frees the descriptor of an idle connection, and reports whether there was one.
+func (ps *pools) closeOneIdle() bool {
+	for _, p := range ps.byBackend.Range {
+		if p.(*pool).closeOldest() {
+			return true
+		}
+	}
+	return false
+}
+
+func (p *pool) closeOldest() bool {
+	p.mu.Lock()
+	oldest := slices.Clone(p.idle[:min(len(p.idle), 1)])
+	p.idle = slices.Delete(p.idle, 0, len(oldest))
+	p.mu.Unlock()
+	closeAll(oldest)
+	return len(oldest) > 0
+}
+
 func (ps *pools) expire(now time.Duration) {
 	for b, p := range ps.byBackend.Range {
 		p.(*pool).expire(now)

@@ -384,16 +384,16 @@ func TestDescriptorExhaustionIsNotBlamedOnTheBackend(t *testing.T) {
 	c := dialRaw(t, sc.addr)
 	until(t, "the client", func() bool { return sc.Clients() == 1 })
 	restore := exhaustDescriptors(t)
-	a := c.send(getRoot).response()
+	c.send(getRoot)
+	until(t, "the warning", func() bool { return hook.LastEntry() != nil })
 	restore()
-	expectFault(t, a, http.StatusBadGateway, "proxy_internal_error")
+	expectOK(t, c.response())
 	if errs := told.all(); len(errs) != 0 {
 		t.Errorf("OnFailure got %v", errs)
 	}
-	if e := hook.LastEntry(); e == nil || e.Data["reason"] != "too many open files" {
+	if e := hook.LastEntry(); !strings.Contains(e.Message, "too many open files") {
 		t.Errorf("the log says %v", e)
 	}
-	expectOK(t, c.send(getRoot).response())
 }
 
 // exhaustDescriptors lets nothing in this process open a descriptor until restore is called.

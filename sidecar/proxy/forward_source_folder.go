@@ -22,8 +22,12 @@ type folderSource struct {
 func (s *folderSource) open(x *forwarding) (err error) {
 	x.summary.Folder = s.dir
 	if s.response == nil {
-		if s.response, err = x.policy.Folder.Respond(x.folderRequest()); err != nil {
-			return x.folderFailed(err)
+		err = x.openFile(func() (err error) {
+			s.response, err = x.policy.Folder.Respond(x.folderRequest())
+			return err
+		})
+		if err != nil {
+			return err
 		}
 	}
 	if reason := s.response.Reason; reason != nil {
@@ -37,6 +41,21 @@ func (s *folderSource) open(x *forwarding) (err error) {
 	}
 	x.forgetBody()
 	return nil
+}
+
+// openFile calls open, and returns the fault if that fails.
+func (x *forwarding) openFile(open func() error) error {
+	err := open()
+	if noDescriptors(err) {
+		err = x.retryWithDescriptor(err, open)
+	}
+	switch {
+	case err == nil:
+		return nil
+	case isClientEnd(err):
+		return clientGone(err)
+	}
+	return x.folderFailed(err)
 }
 
 // Receive implements stream.Carrier.
