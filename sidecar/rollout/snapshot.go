@@ -3,6 +3,8 @@ package rollout
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"iter"
+	"slices"
 	"time"
 
 	"outrider/scripting"
@@ -56,9 +58,12 @@ func (from *snapshot) subject(s Settings) cases.Subject {
 }
 
 // hashOf returns the short name of a version, a hash of everything that affects its decisions.
-func hashOf(parts ...[]byte) string {
+func hashOf(parts ...[]byte) string { return hashOfEach(slices.Values(parts)) }
+
+// hashOfEach is hashOf for parts that need not be in memory together.
+func hashOfEach(parts iter.Seq[[]byte]) string {
 	sum := sha256.New()
-	for _, part := range parts {
+	for part := range parts {
 		one := sha256.Sum256(part)
 		sum.Write(one[:])
 	}
