@@ -6,10 +6,13 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"outrider/integration/testkit/scripttest"
+	"outrider/scripting/support/footprint"
+	"outrider/scripting/support/headroom"
 	"outrider/sidecar/rollout"
 )
 
@@ -112,6 +115,25 @@ func TestFilesThatFitAreLoaded(t *testing.T) {
 				t.Errorf("got %v, and the request goes to %s", err, s.decides("/"))
 			}
 		})
+	}
+}
+
+func TestARefusalForLackOfMemoryIsNotTakenForAnEdit(t *testing.T) {
+	with := setup{settings: rollout.Settings{File: filepath.Join(t.TempDir(), "route.js")}}
+	files := map[string]string{"route.js": repeated(50_000, "import './#.js';\n")}
+	for i := range 400 {
+		files[fmt.Sprint(i, ".js")] = ""
+	}
+	withFiles(t, files)(&with)
+	var readings atomic.Int64
+	t.Cleanup(func() { headroom.SetLimit(headroom.Limit{}) })
+	headroom.SetLimit(headroom.Limit{Total: 100 * mib, Outside: func() int64 { // 5 MiB are free, and more each time
+		now := footprint.Read()
+		return 80*mib - (now.Held - now.Free) - readings.Add(1)*mib/20
+	}})
+	read := rollout.FilesOf(with.settings)
+	if now, names := read.Look(); now.Changed || len(names) < 100 || len(names) > 400 {
+		t.Errorf("after %d of the files were read: %+v", len(names), now)
 	}
 }
 
