@@ -197,18 +197,27 @@ func (p *parser) locate(file string, from io.ReadSeeker, cause error) error {
 	if start, _ := text.Peek(4); bytes.HasPrefix(start, []byte("PK\x03\x04")) || bytes.HasPrefix(start, []byte("\x1f\x8b")) {
 		cause = errors.New("it is an archive; extract it")
 	}
-	found := &FormatError{File: file, Line: 1, Column: 1, Reason: cause.Error()}
+	line, column, err := position(text, offset)
+	if err != nil {
+		return cannotRead(err)
+	}
+	return &FormatError{File: file, Line: line, Column: column, Reason: cause.Error()}
+}
+
+// position returns the line and the column of an offset in a text, both from 1.
+func position(text io.RuneReader, offset int64) (line, column int, err error) {
+	line, column = 1, 1
 	for {
 		char, size, err := text.ReadRune()
 		switch offset -= int64(size); {
 		case err != nil && !errors.Is(err, io.EOF):
-			return cannotRead(err)
+			return 0, 0, err
 		case err != nil || offset < 0:
-			return found
+			return line, column, nil
 		case char == '\n':
-			found.Line, found.Column = found.Line+1, 1
+			line, column = line+1, 1
 		default:
-			found.Column++
+			column++
 		}
 	}
 }
