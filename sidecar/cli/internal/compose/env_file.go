@@ -60,7 +60,19 @@ func (v Variables) readFile(file, format string, lookup dotenv.LookupFn) error {
 }
 
 func (v Variables) parseDotEnv(text []byte, lookup dotenv.LookupFn) error {
-	err := dotenv.ParseWithFormat(bytes.NewReader(text), "", v, lookup, dotenv.DotEnv)
+	left, last := budget(maxInserted), ""
+	err := dotenv.ParseWithFormat(bytes.NewReader(text), "", v, left.meter(func(name string) (string, bool) {
+		if !left.exceeded() {
+			last = name
+		}
+		if value, found := lookup(name); found {
+			return value, true
+		}
+		return v.lookup(name)
+	}), dotenv.DotEnv)
+	if left.exceeded() { // last has a value, so it is a name and not part of a secret
+		return fmt.Errorf("its values expand to more than %d MiB where ${%s} is inserted; check for values that repeat earlier ones", maxInserted>>20, last)
+	}
 	if err == nil {
 		return nil
 	}

@@ -22,7 +22,7 @@ func load(file string, text []byte, o Options) (*project, error) {
 		return nil, err
 	}
 	p := &project{files: append([]string{file}, o.Files...), variables: variables}
-	l := loader{folder: folder, variables: variables, texts: map[string][]byte{file: text}}
+	l := loader{folder: folder, variables: variables, texts: map[string][]byte{file: text}, bases: map[string]mapping{}, budget: new(budget(maxProject))}
 	if err := l.addFiles(p, p.files); err != nil {
 		return nil, err
 	}
@@ -49,8 +49,10 @@ func projectName(text string) string {
 type loader struct {
 	folder    string // paths are relative to it
 	variables Variables
-	texts     map[string][]byte // of files that need not be read
-	open      []string          // the files and services that lead here, to find cycles
+	texts     map[string][]byte  // of files that need not be read
+	open      []string           // the files and services that lead here, to find cycles
+	bases     map[string]mapping // the services of the files that extends has named
+	budget    *budget            // shared with the included projects
 }
 
 func (l loader) addFiles(p *project, files []string) error {
@@ -89,7 +91,8 @@ func (l loader) read(file string) ([]mapping, error) {
 			return nil, err
 		}
 	}
-	return readDocuments(file, text)
+	r := reader{file: file, variables: l.variables, budget: l.budget}
+	return r.documents(text)
 }
 
 func (l loader) addDocument(p *project, file string, document mapping) error {
@@ -216,13 +219,10 @@ func (l loader) extended(file string, services mapping, extends any) (mapping, e
 		settings = mapping{}.with("service", extends)
 	}
 	if other := l.paths(settings.get("file")); len(other) > 0 {
-		file, l.folder, services = other[0], filepath.Dir(other[0]), nil
-		documents, err := l.read(file)
-		if err != nil {
+		file, l.folder = other[0], filepath.Dir(other[0])
+		var err error
+		if services, err = l.servicesOf(file); err != nil {
 			return nil, err
-		}
-		for _, document := range documents {
-			services = append(services, document.section("services")...)
 		}
 	}
 	name := l.variables.resolve(settings.get("service"))
@@ -236,4 +236,17 @@ func (l loader) extended(file string, services mapping, extends any) (mapping, e
 	}
 	keys, err := inner.extend(file, services, services[i])
 	return merge(nil, keys), err
+}
+
+// servicesOf returns the services of a file that extends names. It reads the file once, so that a large one that
+// many services extend does not use up the budget.
+func (l loader) servicesOf(file string) (mapping, error) {
+	if services, known := l.bases[file]; known {
+		return services, nil
+	}
+	documents, err := l.read(file)
+	for _, document := range documents {
+		l.bases[file] = append(l.bases[file], document.section("services")...)
+	}
+	return l.bases[file], err
 }

@@ -6,14 +6,33 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/compose-spec/compose-go/v2/template"
 	"go.yaml.in/yaml/v3"
 )
 
 // readDocuments returns the documents of a compose file, with anchors and merge keys resolved. It uses
 // the parser of Docker Compose, so that both accept the same files.
 func readDocuments(file string, text []byte) ([]mapping, error) {
+	r := reader{file: file, budget: new(budget(maxProject))}
+	return r.documents(text)
+}
+
+// maxDepth stops an anchor that contains itself.
+const maxDepth = 100
+
+// A reader converts the YAML of one file.
+type reader struct {
+	file      string
+	variables Variables // their values count for the budget, but are not inserted
+	budget    *budget
+	err       error // the first
+}
+
+func (r *reader) documents(text []byte) ([]mapping, error) {
+	if r.budget.spend(fileCost + len(text)); r.budget.exceeded() {
+		return nil, fmt.Errorf("%s: %s", r.file, tooLarge)
+	}
 	var documents []mapping
-	r := reader{file: file}
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	for {
 		var document yaml.Node
@@ -22,7 +41,7 @@ func readDocuments(file string, text []byte) ([]mapping, error) {
 			return documents, nil
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%s is not a compose file: %w", file, err)
+			return nil, fmt.Errorf("%s is not a compose file: %w", r.file, err)
 		}
 		value := r.value(document.Content[0], 0)
 		top, ok := value.(mapping)
@@ -30,19 +49,10 @@ func readDocuments(file string, text []byte) ([]mapping, error) {
 		case r.err != nil:
 			return nil, r.err
 		case !ok && value != nil:
-			return nil, fmt.Errorf("%s is not a compose file: expected a mapping with the key services", file)
+			return nil, fmt.Errorf("%s is not a compose file: expected a mapping with the key services", r.file)
 		}
 		documents = append(documents, top)
 	}
-}
-
-// Aliases can contain themselves, or multiply a small file.
-const maxDepth, maxNodes = 100, 1_000_000
-
-type reader struct {
-	file  string
-	nodes int
-	err   error // the first
 }
 
 func (r *reader) fail(n *yaml.Node, problem string) {
@@ -52,7 +62,7 @@ func (r *reader) fail(n *yaml.Node, problem string) {
 }
 
 func (r *reader) value(n *yaml.Node, depth int) any {
-	if r.nodes++; r.nodes > maxNodes || depth > maxDepth {
+	if r.count(n); depth > maxDepth {
 		r.fail(n, "the aliases expand without end; check that no anchor contains itself")
 	}
 	switch {
@@ -76,6 +86,16 @@ func (r *reader) value(n *yaml.Node, depth int) any {
 		return literal(n.Value)
 	}
 	return n.Value
+}
+
+// count spends what a node takes with the values of its variables.
+func (r *reader) count(n *yaml.Node) {
+	if r.budget.spend(nodeCost + len(n.Value)); !r.budget.exceeded() && hasVariable(n.Value) {
+		_, _ = template.SubstituteWithOptions(n.Value, r.budget.meter(r.variables.lookup), template.WithoutLogging) // see resolve
+	}
+	if r.budget.exceeded() {
+		r.fail(n, tooLarge)
+	}
 }
 
 // mapping reads a mapping. Its own keys win over merged ones, and those of an earlier merge over later ones.
