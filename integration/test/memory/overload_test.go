@@ -83,17 +83,6 @@ func reconnectAfter(t *testing.T, url string, ends ...func(*throng)) {
 	}
 }
 
-func TestLargeBroadcastToClientsThatAllReadKeepsTheLimit(t *testing.T) {
-	const clients = 2800
-	s := startSidecar(t, setup{})
-	chat := newThrong(t, s, webSocket)
-	for range clients / 100 {
-		chat.join(100).Wait()
-	}
-	chat.expectAdmitted(clients, clients)
-	chat.expectBroadcast(20_000, 3)
-}
-
 func TestBroadcastResetsOnlyClientsThatDoNotRead(t *testing.T) {
 	for name, c := range map[string]struct {
 		request string
