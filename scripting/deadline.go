@@ -25,13 +25,13 @@ const (
 
 	// CPU time without checkpoints is spent in a slow built-in function, or in helping the garbage collector, which
 	// spins while it waits for a stalled thread. A call that takes this much of its timeout in that way runs again.
-	doubtPercent = 150
+	gapPercent = 150
 )
 
 // The reasons for which the watchdog interrupts a call, besides errMemory.
 var (
 	errDeadline = errors.New("deadline")
-	errDoubtful = errors.New("deadline, perhaps because of the garbage collector")
+	errInGap    = errors.New("deadline, perhaps because of the garbage collector")
 )
 
 // LongestCall returns how long a call can go without progress before it is interrupted. Time in which the whole
@@ -123,8 +123,8 @@ func (s *Script) exceededDeadline(last *observation, age time.Duration) error {
 		return errDeadline
 	case p.silent >= s.longestSilence(hangs), hangs && isOvertaken && age >= hangStretch*timeout:
 		return errDeadline
-	case p.executed >= timeout*doubtPercent/100 && !isTopLevel:
-		return errDoubtful
+	case p.executed >= timeout*gapPercent/100 && !isTopLevel:
+		return errInGap
 	}
 	return nil
 }
@@ -132,7 +132,7 @@ func (s *Script) exceededDeadline(last *observation, age time.Duration) error {
 // deservesAnotherRun reports whether the call on rt may have been interrupted through no fault of its own. That
 // is believed once, so it sets repeated.
 func (rt *runtime) deservesAnotherRun(repeated *bool) bool {
-	if !rt.doubtful.Load() {
+	if !rt.inGap.Load() {
 		return false
 	}
 	if *repeated || rt.script.hangs() {
