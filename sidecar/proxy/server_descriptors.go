@@ -18,8 +18,8 @@ import (
 // descriptors lets work wait while the process has no file descriptors left. Clients cannot take them all, so some
 // requests always run, and pass theirs on.
 type descriptors struct {
-	mostClients atomic.Int64 // as of the last look at the limit, which an operator may raise
-	waiting     atomic.Int32
+	limit   atomic.Int64 // as of the last look at it, since an operator may raise it; 0 before the first
+	waiting atomic.Int32
 
 	mu    sync.Mutex
 	queue []chan struct{} // one for each waiting request, closed to wake it
@@ -53,17 +53,22 @@ func (s *Server) awaitDescriptors(l *Listener) {
 }
 
 func (s *Server) hasDescriptorsForClient() bool {
-	if s.clients.Load() < s.files.mostClients.Load() {
+	if s.fitsClient(s.files.limit.Load()) {
 		return true
 	}
-	most := int64(math.MaxInt64)
+	limit := int64(math.MaxInt32)
 	if s.options.MaxFiles != nil {
-		if limit := int64(s.options.MaxFiles()); limit > 0 {
-			most = max(limit-limit/reservedShare-ownFiles, limit/4)
-		}
+		limit = cmp.Or(int64(s.options.MaxFiles()), limit)
 	}
-	s.files.mostClients.Store(most)
-	return s.clients.Load() < most
+	s.files.limit.Store(limit)
+	return s.fitsClient(limit)
+}
+
+// fitsClient reports whether a limit has room for a further client. A WebSocket or an event stream also keeps its
+// connection to the backend, and must not take the descriptors of probes and logs.
+func (s *Server) fitsClient(limit int64) bool {
+	clients := s.clients.Load()
+	return clients < limit/4 || clients < limit-limit/reservedShare-ownFiles && clients+s.streams.Load() < limit-ownFiles
 }
 
 // retryWithDescriptor calls open again after it has failed with err, for as long as it fails for lack of a descriptor.
@@ -77,6 +82,7 @@ func (x *forwarding) retryWithDescriptor(err error, open func() error) error {
 		if x.server.pools.closeOneIdle() {
 			continue
 		}
+		x.up.connectUntil = 0 // no connection is on its way, so the client's end counts at once
 		turn := x.server.files.join()
 		ended := x.Await(turn, nil, descriptorLook+x.server.files.spread())
 		x.server.files.leave(turn)

@@ -90,3 +90,35 @@ func TestClientsLeaveDescriptorsForBackends(t *testing.T) {
 		}
 	})
 }
+
+func TestARequestStopsWaitingForADescriptorWhenItsClientHasLeft(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		sc := newSidecar(t, withDescriptors(t, new(atomic.Int32)), to(newUpstream(t, answers(ok))))
+		c := dialRaw(t, sc.addr).send(getRoot)
+		synctest.Wait()
+		c.close()
+		if time.Sleep(5 * time.Second); sc.Clients() != 0 {
+			t.Error("the request still has the descriptor of its client")
+		}
+	})
+}
+
+func TestEventStreamsLeaveDescriptorsForProbes(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		const limit, fit = 128, 52
+		end := make(chan struct{})
+		defer close(end)
+		sc := newSidecar(t, to(newUpstream(t, func(c *far) {
+			c.request()
+			c.write("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n")
+			c.await(end)
+		})), func(s *setup) { s.options.MaxFiles = func() int { return limit } })
+		for range fit + 1 {
+			dialRaw(t, sc.addr).send(getRoot)
+			synctest.Wait()
+		}
+		if sc.Clients() != fit {
+			t.Errorf("%d clients were admitted", sc.Clients())
+		}
+	})
+}
