@@ -48,14 +48,18 @@ func readMetric(name string) uint64 {
 type heapGrowth struct {
 	initial, latest uint64 // bytes in use at the first tick and the last one
 	foreign         uint64 // the part of latest that has come while the call did not run
+	step            uint64 // what the last tick has added
+	live            uint64 // bytes at the first tick
+	shared          bool   // other calls have run beside it
 }
 
-// follow adds a tick, before which the call has run or not.
-func (g *heapGrowth) follow(hasRun bool) {
+// follow adds a tick, before which the call has run or not, among so many calls.
+func (g *heapGrowth) follow(hasRun bool, calls int) {
 	now := readMetric(heapInUse)
+	g.step, g.shared = now-min(now, g.latest), g.shared || calls > 1
 	switch {
 	case g.initial == 0:
-		g.initial = now
+		g.initial, g.live = now, readMetric(heapLive)
 	case now < g.latest:
 		g.foreign -= min(g.foreign, g.latest-now)
 	case !hasRun:
@@ -64,16 +68,17 @@ func (g *heapGrowth) follow(hasRun bool) {
 	g.latest = now
 }
 
-// allowed returns the size of the heap for which the call is not responsible.
-func (g *heapGrowth) allowed() uint64 { return g.initial + g.foreign }
-
-// hasGrown reports whether the heap has outgrown an earlier size. For top-level code it collects the garbage first:
+// isExceeded reports whether a call has used too much memory. For top-level code it collects the garbage first:
 // building a table makes much of that, and whether a script loads must not depend on when the collector runs.
-func (h *heap) hasGrown(since uint64, isTopLevel bool) bool {
-	if isTopLevel && readMetric(heapInUse) > since+h.growth {
+//
+// In a crowd, the garbage of all calls adds up. So growth counts there only if it has survived a collection, or if it
+// is too fast to wait for one.
+func (h *heap) isExceeded(g *heapGrowth, isTopLevel bool) bool {
+	most := g.initial + g.foreign + h.growth
+	if isTopLevel && readMetric(heapInUse) > most {
 		goruntime.GC()
 	}
-	return readMetric(heapInUse) > since+h.growth
+	return readMetric(heapInUse) > most && (!g.shared || g.step >= h.growth/2 || readMetric(heapLive) > g.live+h.growth)
 }
 
 // hasLiveHeapGrown reports whether the live heap has outgrown the baseline, which follows it downwards. Any

@@ -26,13 +26,39 @@ func TestGarbageOfTheTopLevelDoesNotCountAsItsMemory(t *testing.T) {
 	var h heap
 	h.init(64 << 20)
 	goruntime.GC()
-	before := readMetric(heapInUse)
+	var before heapGrowth
+	before.follow(true, 1)
 	table := make([]byte, 2*h.growth)
-	if !h.hasGrown(before, false) {
+	if !h.isExceeded(&before, false) {
 		t.Fatal("the heap has not grown")
 	}
 	goruntime.KeepAlive(table)
-	if h.hasGrown(before, true) {
+	if h.isExceeded(&before, true) {
 		t.Error("garbage counts")
 	}
+}
+
+func TestInACrowdOnlyGrowthThatIsFastOrSurvivesCounts(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(-1))
+	var h heap
+	h.init(64 << 20)
+	goruntime.GC()
+	var call heapGrowth
+	var kept [][]byte
+	for range 10 {
+		call.follow(true, 2)
+		kept = append(kept, make([]byte, h.growth/4))
+	}
+	if h.isExceeded(&call, false) {
+		t.Error("what may be the garbage of others counts")
+	}
+	fast := call
+	kept = append(kept, make([]byte, h.growth))
+	if fast.follow(true, 2); !h.isExceeded(&fast, false) {
+		t.Error("fast growth does not count")
+	}
+	if goruntime.GC(); !h.isExceeded(&call, false) {
+		t.Error("what has survived a collection does not count")
+	}
+	goruntime.KeepAlive(kept)
 }
