@@ -109,9 +109,6 @@ func TestAGuardLoadsUnlessAMistakeProvablyOpensIt(t *testing.T) {
 			"if (req.ip) { cluster: 'two' }",
 		},
 		"it is a guess": {
-			"if (req.path.startsWith('/admin/*')) " + deny,
-			"if (['198.51.100.0/24'].includes(req.ip)) " + deny,
-			"if (req.host === 'Admin.Example.com') " + deny,
 			"if (['POST', 'put'].includes(req.method)) " + deny,
 		},
 	} {

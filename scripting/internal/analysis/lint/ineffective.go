@@ -165,6 +165,13 @@ func (p *prover) fold(e ast.Expression, depth int) (value bool, mistake *Warning
 		if isLogical(e) {
 			return p.foldLogical(e, depth)
 		}
+	case *ast.CallExpression:
+		if _, method := flow.MethodOf(e); (method == "some" || method == "find") && len(e.ArgumentList) == 1 && depth < maxFolded {
+			if value, mistake = p.fold(resultOf(p.flow, e.ArgumentList[0]), depth+1); !value {
+				return false, mistake
+			}
+			return false, nil // the list may be empty
+		}
 	}
 	if definition := definitionOf(p.flow, e); definition != nil && depth < maxFolded {
 		return p.fold(definition, depth+1)
@@ -193,15 +200,21 @@ func definitionOf(graph *flow.Graph, e ast.Expression) ast.Expression {
 	case *ast.Identifier:
 		return graph.Initializer(e)
 	case *ast.CallExpression:
-		callees := graph.Values(e.Callee)
-		if len(callees) != 1 || callees[0].Kind != flow.Function {
-			return nil
-		}
-		f := srcfile.FunctionOf(callees[0].Node)
-		block, isBlock := f.Body.(*ast.BlockStatement)
-		if returned := returnedBy(f.Body); len(returned) == 1 && !f.Async && !f.Generator && (!isBlock || srcfile.AlwaysReturns(block)) {
-			return returned[0]
-		}
+		return resultOf(graph, e.Callee)
+	}
+	return nil
+}
+
+// resultOf returns the only expression that a function returns; nil if there is none.
+func resultOf(graph *flow.Graph, function ast.Expression) ast.Expression {
+	values := graph.Values(function)
+	if len(values) != 1 || values[0].Kind != flow.Function {
+		return nil
+	}
+	f := srcfile.FunctionOf(values[0].Node)
+	block, isBlock := f.Body.(*ast.BlockStatement)
+	if returned := returnedBy(f.Body); len(returned) == 1 && !f.Async && !f.Generator && (!isBlock || srcfile.AlwaysReturns(block)) {
+		return returned[0]
 	}
 	return nil
 }
