@@ -65,6 +65,8 @@ type Observation struct {
 	Compared []Prefix
 	// Unfinished says where the call has left async code behind. It is nil if there is none.
 	Unfinished error
+	// LacksToken is set if the call has asked for a token that the configuration does not have.
+	LacksToken bool
 }
 
 // A Prefix is an argument of req.pathIn, or another text that the path is compared with.

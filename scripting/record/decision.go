@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"outrider/scripting"
@@ -81,6 +82,9 @@ func Effects(d scripting.Decision) []Effect {
 	all.addEdits("responseHeaders", d.ResponseHeaders)
 	for i := range d.ResponseEdits {
 		all.add("responseEdits", d.ResponseEdits[i].String())
+	}
+	if d.Privacy != decision.AsItIs {
+		all.add("private", strconv.FormatBool(d.Privacy == decision.Private))
 	}
 	all.add("hashKey", d.HashKey)
 	if d.Timeout != 0 {

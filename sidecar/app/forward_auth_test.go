@@ -128,3 +128,22 @@ func TestASubrequestWithTheHeadersOfAGRPCCallFailsWithAStatus(t *testing.T) {
 		t.Errorf("the script got status %s", a.body)
 	}
 }
+
+func TestAClientCannotRemoveTheOtherReadingFromASubrequest(t *testing.T) {
+	t.Parallel()
+	service := newBackend(t, "two")
+	service.does(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("X-Forwarded-Uri") == "/private/a" {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+	})
+	s := startScript(t, `function route(req, ctx) {
+		const { status } = ctx.ask('two', { headers: { 'X-Forwarded-Uri': req.path } });
+		return status === 200 ? 'one' : { respond: { status } };
+	}`, twoClusters(newBackends(t, "one"), []*backend{service}, seldom))
+	for path, want := range map[string]int{"/private//a": http.StatusBadRequest, "/public//a": http.StatusOK} {
+		if got := s.ask(path, [2]string{"X-Forwarded-Uri", "/private/a"}).status; got != want {
+			t.Errorf("%s: got %d, want %d", path, got, want)
+		}
+	}
+}

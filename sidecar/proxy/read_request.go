@@ -275,6 +275,16 @@ func (r *Request) HeaderNames() []string {
 	return names
 }
 
+// MayHaveUnderscores reports whether the name of a field has an underscore.
+func (r *Request) MayHaveUnderscores() bool {
+	for i := range r.req.Fields {
+		if f := &r.req.Fields[i]; f.ID == http1.Other && bytes.IndexByte(f.Name.Of(r.head), '_') >= 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // path returns the path that is forwarded. An absolute-form target may have none, which
 // means the root (RFC 9112, 3.2.1) or, for OPTIONS, the asterisk (3.2.4).
 func (r *Request) path() []byte {

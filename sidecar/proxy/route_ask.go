@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"strings"
@@ -20,6 +21,8 @@ type Question struct {
 	Target string      // Target holds the path and the query.
 	Header [][2]string // Header may contain a Host.
 	Body   string      // Body is sent with its length, which Header must not state.
+	// Reading is what some backend takes the request's path for, if the question is about that.
+	Reading string
 }
 
 // askCost is the memory for one question and its request, in bytes, without the question's fields and body.
@@ -61,7 +64,7 @@ func (r *Request) ask(to *cluster.Cluster, q Question) ([]byte, error) {
 	answered := false
 	defer func() { s.budget.Subrequests.Release(room, answered) }()
 	var edits []HeaderEdit
-	q.Header, edits = r.splitQuestionFields(q.Header)
+	q.Header, edits = r.splitQuestionFields(&q)
 	sub := r.newSubrequest(r.appendQuestion(nil, &q), []byte(q.Body))
 	if r.body.Done() && !r.halfClosed {
 		sub.client.waits = r.conn
@@ -174,8 +177,8 @@ func ambiguousField(fields [][2]string) string {
 
 // splitQuestionFields divides the fields of a question, among which the router may have copied the client's.
 // The proxy treats those in received like a client's. The edits reach the backend as they are.
-func (r *Request) splitQuestionFields(fields [][2]string) (received [][2]string, edits []HeaderEdit) {
-	for _, f := range fields {
+func (r *Request) splitQuestionFields(q *Question) (received [][2]string, edits []HeaderEdit) {
+	for _, f := range q.Header {
 		name, value := strings.ToLower(f[0]), f[1]
 		forwarding, repeated := isForwardingField(name), r.repeatsClient(name, value)
 		if name == "host" || name == "x-forwarded-host" {
@@ -183,7 +186,7 @@ func (r *Request) splitQuestionFields(fields [][2]string) (received [][2]string,
 			f[1] = value
 		}
 		switch {
-		case forwarding && (!repeated || !r.trustsForwarded() && r.confirms(name, value)):
+		case forwarding && (!repeated || !r.trustsForwarded() && r.confirms(name, value, cmp.Or(q.Reading, r.Path()))):
 			edits = append(edits, HeaderEdit{Name: f[0], Values: []string{value}})
 		case forwarding && !r.trustsForwarded(), repeated && isAddedToQuestions(name):
 		default:
@@ -222,7 +225,7 @@ func onlyASCII(s string) string {
 
 // confirms reports whether a forwarding field says what the proxy has seen itself. Otherwise a client could
 // remove a field that the router sets, by sending it too.
-func (r *Request) confirms(name, value string) bool {
+func (r *Request) confirms(name, value, path string) bool {
 	switch name {
 	case "x-forwarded-for", "x-real-ip":
 		return value == r.IP()
@@ -233,8 +236,8 @@ func (r *Request) confirms(name, value string) bool {
 	case "x-forwarded-method":
 		return value == r.Method()
 	case "x-forwarded-uri":
-		path, query, _ := strings.Cut(value, "?")
-		return path == r.Path() && query == r.RawQuery()
+		named, query, _ := strings.Cut(value, "?")
+		return named == path && query == r.RawQuery()
 	}
 	return false
 }

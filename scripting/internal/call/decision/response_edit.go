@@ -33,6 +33,8 @@ const (
 	SetDefault
 	Append
 	actionCount
+
+	keepPrivate // follows from Decision.Privacy, and has no key
 )
 
 // String returns the key of the action in a script.
@@ -97,7 +99,7 @@ func (all ResponseEdits) Apply(status int, header [][2]string, host string) [][2
 // of appended values, unless their edit names that status.
 func (all ResponseEdits) ApplyToNotModified(status int, header [][2]string, host string) [][2]string {
 	deliberate := slices.DeleteFunc(slices.Clone(all), func(e ResponseEdit) bool {
-		return e.Action == Append && !slices.Contains(e.Statuses, ResponseClass(status))
+		return (e.Action == Append || e.Action == keepPrivate) && !slices.Contains(e.Statuses, ResponseClass(status))
 	})
 	edited, unappended := fields(all.Apply(status, header, host)), fields(deliberate.Apply(status, header, host))
 	for _, name := range [...]string{"Vary", "Cache-Control"} {
@@ -149,18 +151,20 @@ func (all ResponseEdits) change(header fields, host string) fields {
 		}
 	case Append:
 		return header.extend(e.Name, e.Values)
+	case keepPrivate:
+		return header.private()
 	}
 	return header
 }
 
 // EditResponse returns the headers that the client gets for those of a backend or of Respond: after
-// ResponseHeaders, and then ResponseEdits.
+// ResponseHeaders, and then [Decision.Edits].
 func (d *Decision) EditResponse(status int, header [][2]string, host string) [][2]string {
 	edited := fields(slices.Clone(header))
 	for _, e := range d.ResponseHeaders {
 		edited = edited.set(e.Name, e.Values)
 	}
-	return d.ResponseEdits.Apply(status, edited, host)
+	return d.Edits().Apply(status, edited, host)
 }
 
 // fields are the names and values of a message's headers.
@@ -178,12 +182,15 @@ func (all fields) last(name string) int {
 	return -1
 }
 
-// without removes the fields with a name, or with a prefix that is followed by a star.
+// without removes the fields that [isNamed] selects.
 func (all fields) without(name string) fields {
+	return slices.DeleteFunc(all, func(f [2]string) bool { return isNamed(f[0], name) })
+}
+
+// isNamed reports whether a header has a name, or a prefix that is followed by a star.
+func isNamed(header, name string) bool {
 	prefix, isPrefix := strings.CutSuffix(name, "*")
-	return slices.DeleteFunc(all, func(f [2]string) bool {
-		return strings.EqualFold(f[0], name) || isPrefix && len(f[0]) >= len(prefix) && strings.EqualFold(f[0][:len(prefix)], prefix)
-	})
+	return strings.EqualFold(header, name) || isPrefix && len(header) >= len(prefix) && strings.EqualFold(header[:len(prefix)], prefix)
 }
 
 func (all fields) add(name string, values []string) fields {

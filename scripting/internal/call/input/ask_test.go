@@ -9,7 +9,7 @@ import (
 func TestAScriptGetsAnAnswerAndItsTextWithoutAByteOrderMark(t *testing.T) {
 	s, q := &State{Awaited: new(Awaited)}, Question{Cluster: "auth"}
 	s.Awaited.add(q, NewAnswerWithBody(http.StatusOK, nil, []byte("\uFEFFZoë")))
-	answer, err := s.Ask(q)
+	answer, err := s.Ask(q, false)
 	if err != nil || answer.Value.IsNothing() || answer.Text() != "Zoë" {
 		t.Errorf("got %+v, %v", answer, err)
 	}
@@ -20,7 +20,7 @@ func TestTheLimitOfQuestionsMentionsAChangingBodyOnlyIfThereIsOne(t *testing.T) 
 	s.Awaited.add(Question{Body: "1"}, "")
 	s.Awaited.add(Question{Body: "2"}, "")
 	for body, mentions := range map[string]bool{"": false, "3": true} {
-		if _, err := s.Ask(Question{Body: body}); err == nil || strings.Contains(err.Error(), "a body that changes") != mentions {
+		if _, err := s.Ask(Question{Body: body}, false); err == nil || strings.Contains(err.Error(), "a body that changes") != mentions {
 			t.Errorf("with the body %q: %v", body, err)
 		}
 	}

@@ -18,6 +18,8 @@ type LiveRequest interface {
 	AppendID(to []byte) []byte
 	// DropFinalDot tells the request that the script has seen its host without the final dot.
 	DropFinalDot()
+	// MayHaveUnderscores returns false if no name of a header has an underscore. It saves listing them.
+	MayHaveUnderscores() bool
 
 	// HasTimeLimit reports whether the caller limits the time of Script.Route, and calls Script.Overdue after that.
 	HasTimeLimit() bool
@@ -75,6 +77,9 @@ func (Offline) Origin() Origin { return Origin{} }
 
 // DropFinalDot implements [LiveRequest].
 func (Offline) DropFinalDot() {}
+
+// MayHaveUnderscores implements [LiveRequest].
+func (Offline) MayHaveUnderscores() bool { return true }
 
 // HasTimeLimit implements [LiveRequest].
 func (Offline) HasTimeLimit() bool { return false }

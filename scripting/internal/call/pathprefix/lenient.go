@@ -68,7 +68,7 @@ func withoutParameters(path string) string {
 // withoutHost removes what a URL parser takes for a host. To `new URL(path, base)`, //host/admin is /admin.
 func withoutHost(path string) string {
 	rest := strings.TrimLeft(path, separators)
-	if end := strings.IndexAny(rest, separators); end >= 0 && len(path)-len(rest) > 1 {
+	if end := strings.IndexAny(rest, separators); end >= 0 && BeginsLikeAHost(path) {
 		return rest[end:]
 	}
 	return path

@@ -67,6 +67,7 @@ func newMeter(memory uint64) *meter {
 		Cache: NewCache(), Clock: time.Now, Random: func() float64 { return 0 }, UUID: id, Seed: id,
 		Secret: func([]byte) {}, Warn: func(string, string) {}, Memory: memory, Check: check, Poll: check, Long: func() {},
 		Hashed: func(data []byte) []byte { return data }, Emptied: func(string) string { return "" },
+		Parameter: func(value, _ string) string { return value },
 	})
 	return m
 }

@@ -1,9 +1,22 @@
 package chars
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // A Pair is a name and value of a query or a Cookie header.
 type Pair struct{ Name, Value string }
+
+// LastValue returns the value of the last pair with a name; "" if there is none.
+func LastValue(pairs []Pair, name string) string {
+	for _, p := range slices.Backward(pairs) {
+		if p.Name == name {
+			return p.Value
+		}
+	}
+	return ""
+}
 
 // AppendQuery parses a raw query like URLSearchParams (WHATWG URL, section 5.1): + is a
 // space, invalid escapes are kept, and invalid UTF-8 becomes U+FFFD.

@@ -68,7 +68,7 @@ func sizeOf(o *override, decision []byte) int64 {
 		fixed = 2 << 10
 		part  = 256 // a condition or a header, in the lists and maps that hold it
 	)
-	parts := len(o.inHead) + len(o.inBody) + len(o.decision.RequestHeaders) + len(o.decision.ResponseHeaders) + len(o.decision.ResponseEdits)
+	parts := len(o.inHead) + len(o.inBody) + len(o.decision.RequestHeaders) + len(o.decision.ResponseHeaders) + len(o.decision.Edits())
 	if r := o.decision.Respond; r != nil {
 		parts += len(r.Header)
 	}

@@ -21,8 +21,8 @@ func Apply(d *proxy.Decision, change *scripting.Decision, request *proxy.Request
 	d.Timeout = cmp.Or(change.Timeout, d.Timeout)
 	d.RequestHeaders = mergeEdits(d.RequestHeaders, change.RequestHeaders)
 	d.ResponseHeaders = mergeEdits(d.ResponseHeaders, change.ResponseHeaders)
-	if change.ResponseEdits != nil {
-		edits := change.ResponseEdits.For(request)
+	if edits := change.Edits(); edits != nil {
+		edits := edits.For(request)
 		d.EditResponse = chainEdits(d.EditResponse, edits.Apply)
 		d.EditNotModified = chainEdits(d.EditNotModified, edits.ApplyToNotModified)
 	}

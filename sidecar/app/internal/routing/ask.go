@@ -18,7 +18,7 @@ func (v *clusterView) ask(r scripting.LiveRequest, q scripting.Question) (answer
 	if !ok || to == nil {
 		return "", nil
 	}
-	raw, err := request.Request.Ask(to.Cluster, proxy.Question{Method: q.Method, Target: q.Path, Header: q.Headers, Body: q.Body})
+	raw, err := request.Request.Ask(to.Cluster, proxy.Question{Method: q.Method, Target: q.Path, Header: q.Headers, Body: q.Body, Reading: q.Reading})
 	if err != nil {
 		return "", refusal(err)
 	}

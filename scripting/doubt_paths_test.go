@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"outrider/integration/testkit/faketime"
+	"outrider/scripting/internal/engine/chars"
 )
 
 func guarding(o *Options) { o.Guard, o.Workers = true, 1 }
@@ -115,16 +116,67 @@ func TestOnlyAGuardThatReadsThePathAndLetsItPassChecksIt(t *testing.T) {
 	}
 }
 
-func TestAnAmbiguousPathIsSentAndLoggedOnce(t *testing.T) {
-	for _, path := range []string{"/a%2Fb", "//host/a"} {
+func TestForAnAmbiguousPathOnlyAGetIsSentAgain(t *testing.T) {
+	for path, want := range map[string]string{"/a%2Fb": "/a%2Fb POST /a/b", "//host/a": "//host/a POST /host/a /a"} {
 		var asked []Question
 		s := load(t, route(`console.log(req.path);
 			ctx.ask('two', { path: '/check?url=' + encodeURIComponent(req.id), headers: { 'X-Uri': req.path } });
-			ctx.ask('two', { method: 'POST', body: JSON.stringify([req.path, crypto.randomUUID()]) });
+			ctx.ask('two', { method: 'POST', headers: { 'X-Is': 'POST' }, body: JSON.stringify([req.path, crypto.randomUUID()]) });
 			return 'one'`), guarding, withAnswers(&asked))
-		if d := s.Route(get(path)); d.Cluster != "one" || len(asked) != 2 || asked[0].Headers[0][1] != path || strings.Count(s.messages(), "script says") != 1 {
-			t.Errorf("%s: %s after %v\n%s", path, wholeOf(d), asked, s.messages())
+		d := s.Route(get(path))
+		var got []string
+		for _, q := range asked {
+			got = append(got, q.Headers[0][1])
 		}
+		if d.Cluster != "one" || strings.Join(got, " ") != want || strings.Count(s.messages(), "script says") != 1 {
+			t.Errorf("%s: %s after %q\n%s", path, wholeOf(d), got, s.messages())
+		}
+	}
+}
+
+func TestAPathIsAlsoDecidedAsTheScriptSpellsIt(t *testing.T) {
+	const login = "{ respond: { status: 302, headers: { Location: '/login' } } }"
+	for _, c := range []struct{ body, refused, passed string }{
+		{"return req.path.startsWith('/admin/') ? { respond: { status: 401 } } : 'one'", "/ADMIN/x /admin;a/x //Admin/x", "/Docs/Admin/ /ADMINS/ /a;b"},
+		{"return req.path.startsWith('/Admin/') ? { respond: { status: 404 } } : 'one'", "/admin/x", "/shop"},
+		{"if (req.path.startsWith('/admin/')) throw 1; return 'one'", "/Admin/", ""},
+		{"return req.path.startsWith('/admin/') && !req.cookies.get('s') ? " + login + " : 'one'", "/Admin/", ""},
+		{"return req.path.startsWith('/admin/') && !req.ipIn('10.0.0.0/8') ? 'two' : 'one'", "/Admin/", ""},
+		{"return req.path.startsWith('/admin/') && !req.headers.has('x-key') ? { cluster: 'one', path: '/login' } : 'one'", "/Admin/", ""},
+		{"return req.path.startsWith('/api/') && req.path.includes('/keys/') ? { respond: { status: 403 } } : 'one'", "/API/1/KEYS/", "/API/1"},
+		{"if (req.ipIn('10.0.0.0/8')) throw 1; return req.path.startsWith('/api/') ? 'two' : 'one'", "", "/API/x"},
+		{"return req.path.startsWith('/help/') && req.cookies.get('lang') !== 'de' ? " + login + " : 'one'", "", "/Help/"},
+		{"req.cookies.get('s'); return req.path === '/About' ? { respond: { status: 302, headers: { Location: '/about' } } } : 'one'", "", "/about"},
+		{"req.cookies.get('s'); return req.path === '/Old' ? { respond: { status: 301, headers: { Location: '/new' } } } : 'one'", "", "/old"},
+		{"const isFile = req.path.startsWith('/files/'); if (ctx.hash(req.path) !== SIGNED) throw 1; return isFile ? 'two' : 'one'", "", "/FILES/a"},
+	} {
+		expectPaths(t, strings.ReplaceAll(c.body, "SIGNED", fmt.Sprint(chars.Hash("/FILES/a"))), c.refused, c.passed)
+	}
+}
+
+func TestAnotherSpellingCountsTowardTheLimitOfThePath(t *testing.T) {
+	s := load(t, route(`if (req.path.startsWith('/login')) return { cluster: 'one', rule: 'login', limit: { rate: '1/min', key: req.path } };
+		return req.query.has('all') ? { cluster: 'two', limit: { rate: '9/s' } } : 'two'`), guarding)
+	if d := s.Route(get("/LOGIN;a")); d.Cluster != "two" || d.Rule != "login" || d.Limit == nil || d.Limit.Key != "/login" {
+		t.Errorf("got %s", wholeOf(d))
+	}
+	if d := s.Route(get("/LOGIN?all")); !isRefused(d) {
+		t.Errorf("with a limit of its own: %s", wholeOf(d))
+	}
+}
+
+func TestThePathThatIsForwardedIsJudged(t *testing.T) {
+	const strip = "return { cluster: 'one', path: req.path.slice(4) }"
+	for _, check := range []string{"req.pathIn('/api/admin')", "req.path === '/api/admin'"} {
+		expectPaths(t, "if ("+check+") return { respond: { status: 403 } };"+strip, `/api//x/admin /api/\x/admin`, "/api//key /api//x/y")
+	}
+	expectPaths(t, "return req.path === '/api/admin' ? { respond: { status: 403 } } : { cluster: 'one', on: { 404: { cluster: 'two', path: req.path.slice(4) } } }", "/api//x/admin", "")
+	expectPaths(t, "return { cluster: req.cleanPath.startsWith('/api/') ? 'one' : 'two', path: req.cleanPath }", "", "//api/orders")
+	expectPaths(t, "return req.cleanPath.startsWith('/api/') ? 'one' : 'two'", "//api/orders", "")
+
+	s := load(t, route("if (req.pathIn('/api/admin')) throw 1;"+strip), guarding, func(o *Options) { o.PassAmbiguous = true })
+	if d := s.Route(get("/api//x/admin")); !isRefused(d) {
+		t.Errorf("with ambiguous_paths: pass: %s", wholeOf(d))
 	}
 }
 
