@@ -211,3 +211,30 @@ func TestGuardThatNamesAnUnlistedVariableNeverLoads(t *testing.T) {
 		"unless it newly compares it":    {noGuard, routeWith(""), starts(""), refuseIf("key !== ctx.env.KEY"), reloads("blocked"), forces("")},
 	})
 }
+
+func listensOn(names ...string) step { return func(d *deployment) { d.with.ListenerNames = names } }
+
+func TestAGuardIsRefusedIfItsListenerIsMissing(t *testing.T) {
+	t.Parallel()
+	const adminOnIn, refused = "req.listener === 'in' && req.pathIn('/admin')", `out of /admin only on the listener "in"`
+	play(t, map[string][]step{
+		"at a start":              {listensOn("main"), refuseIf(adminOnIn), starts(refused), noGuard, starts("")},
+		"after an edit":           {listensOn("main"), routeWith("return 'one';"), starts(""), refuseIf(adminOnIn), forces(refused)},
+		"after a rename":          {listensOn("in"), refuseIf(adminOnIn), starts(""), listensOn("web"), forces(refused), starts(refused)},
+		"all are named":           {listensOn("main"), refuseIf(adminOnIn, "if (req.listener === 'main') return 'two';"), starts("")},
+		"refused here too":        {listensOn("main"), refuseIf(adminOnIn + " || !key"), starts("")},
+		"it only routes":          {listensOn("main"), routeWith("return req.listener === 'in' ? 'two' : 'one';"), starts("")},
+		"for the app's own calls": {listensOn("main"), refuseIf("req.listener === 'out'"), starts("")},
+		"a redirect to HTTPS": {
+			listensOn("main"), routeWith("return req.listener === 'http' ? { respond: { status: 302, headers: { Location: 'https://a' + req.path } } } : 'one';"), starts(""),
+		},
+	})
+}
+
+func TestAMissingTokenStopsAStartIfTheHomePageNeedsIt(t *testing.T) {
+	t.Parallel()
+	play(t, map[string][]step{
+		"after a branch": {listensOn("main"), refuseIf("req.listener !== 'out' && !req.token('user')"), starts("GET / fails")},
+		"elsewhere":      {listensOn("main"), refuseIf("req.pathIn('/account') && !req.token('user')"), starts("")},
+	})
+}
