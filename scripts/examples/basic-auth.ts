@@ -16,7 +16,5 @@ export default defineRoute((req, ctx) => {
     cluster: 'one',
     // The password must not end up in the app's logs. X-User replaces any header of that name from the client.
     requestHeaders: { Authorization: null, 'X-User': 'admin' },
-    // A shared cache would give the page to everybody.
-    responseEdits: { append: { 'Cache-Control': 'private' } },
   };
 });

@@ -6,8 +6,6 @@
 // them after asking would make the app run twice, and use up a link that is valid only once. A POST goes straight
 // to the app and gets no file, so let a form redirect to its download.
 const INTERNAL = '/protected';
-// No CDN may give a file to another user.
-const PRIVATE = { append: { 'Cache-Control': 'private' } };
 // The client gets the app's cookies and these headers. Add any others that you need, such as those of CORS.
 const FILE_HEADERS = ['Content-Type', 'Content-Disposition', 'Cache-Control', 'Expires'];
 const OTHER_HEADERS = [
@@ -34,7 +32,7 @@ export default defineRoute((req, ctx) => {
   );
   const headers = { ...copy(OTHER_HEADERS), 'Set-Cookie': reply.headers.getSetCookie() };
   if (reply.status >= 300) {
-    return { respond: { status: reply.status, headers: { ...headers, ...copy(['Cache-Control']) } }, responseEdits: PRIVATE };
+    return { respond: { status: reply.status, headers: { ...headers, ...copy(['Cache-Control']) } }, private: true };
   }
 
   const file = normalize(reply.headers.get('x-accel-redirect') ?? '');
@@ -45,9 +43,7 @@ export default defineRoute((req, ctx) => {
     cluster: 'two',
     path: file.slice(INTERNAL.length),
     responseHeaders: headers,
-    responseEdits: [
-      { ifStatus: ['2xx', 304], set: { 'Cache-Control': 'private, no-cache', ...copy(FILE_HEADERS) } },
-      PRIVATE,
-    ],
+    responseEdits: { ifStatus: ['2xx', 304], set: { 'Cache-Control': 'no-cache', ...copy(FILE_HEADERS) } },
+    private: true, // no CDN may give the file to another user, whatever the app has decided by
   };
 });

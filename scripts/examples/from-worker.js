@@ -23,7 +23,7 @@
 //
 // Unlike the Worker, the script repeats only a GET, because a failed POST may have placed its order. It also
 // answers 503 while the authorization server is down, and keeps its pages out of shared caches.
-const responseEdits = { remove: 'X-Powered-By', append: { 'Cache-Control': 'private' } };
+const responseEdits = { remove: 'X-Powered-By' };
 
 export default defineRoute((req, ctx) => {
   const user = req.token('user');

@@ -10,7 +10,6 @@ const page = {
 
 export default defineRoute((req) => {
   if (!req.pathIn('/shop')) return 'one';
-  // A shared cache would show the unfinished shop to everybody.
-  if (req.ipIn(OPEN_FOR)) return { cluster: 'one', responseEdits: { append: { 'Cache-Control': 'private' } } };
+  if (req.ipIn(OPEN_FOR)) return 'one';
   return { rule: 'maintenance', respond: page };
 });

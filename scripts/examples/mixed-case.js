@@ -13,5 +13,5 @@ export default defineRoute((req) => {
   if (!/^\/admin\b/i.test(path)) return { cluster: 'one', path, requestHeaders: { 'X-User': null } };
   const user = req.token('user');
   if (!user?.admin) return { respond: { status: 403 } };
-  return { cluster: 'one', path, requestHeaders: { 'X-User': user.sub }, responseEdits: { append: { 'Cache-Control': 'private' } } };
+  return { cluster: 'one', path, requestHeaders: { 'X-User': user.sub } };
 });
