@@ -38,3 +38,16 @@ func TestAGuardDoesNotLoadIfAComparisonKeepsItsCheckOutOfReach(t *testing.T) {
 		}
 	}
 }
+
+func TestADeadRedirectRefusesAGuardOnlyIfItChecksSomething(t *testing.T) {
+	for body, isRefused := range map[string]bool{
+		"if (req.path.startsWith('/old/*')) return moved;":                           false,
+		"if (req.path.startsWith('/old/*')) return { respond: { status: 410 } };":    false,
+		"if (req.path.startsWith('/admin/*') && !req.cookies.s) return moved;":       true,
+		"if (req.path.startsWith('/admin/*')) { if (!req.cookies.s) return moved; }": true,
+	} {
+		if _, err := tryLoad(t, "const moved = { respond: { status: 302 } };"+route(body+" return 'one'"), asAtAStart); (err != nil) != isRefused {
+			t.Errorf("%s: got %v", body, err)
+		}
+	}
+}

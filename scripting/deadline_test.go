@@ -170,7 +170,7 @@ func TestOnlyACallThatRunsIsBlamedForTheGrowthOfTheHeap(t *testing.T) {
 			steps := 0
 			d, _ := s.call("2", func() {
 				pass(4*longestTick + longestTick/10) // a tick at the same instant would race with the allocation
-				if steps++; steps == 2 { // the call is measured by now
+				if steps++; steps == 2 {             // the call is measured by now
 					kept = make([]byte, 64<<20)
 					if runs {
 						m.work(2 * longestTick)

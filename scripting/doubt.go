@@ -45,7 +45,7 @@ type decisionReads struct {
 	inherited    bool            // a word such as constructor
 	answers      []*input.Answer // of all its subrequests
 	failed       []*input.Answer // those with 5xx that are not optional
-	clusters     []string        // that it names, if the path is doubtful
+	clusters     []string        // that it names, if there is a doubt
 
 	credentials
 }
@@ -97,7 +97,11 @@ func (rt *runtime) examine(first *verdict) (others []*verdict) {
 			}
 			other := rt.repeat(open.meaning)
 			rt.endIfUndecided(&other, open.refusal)
-			if rt.keepsOut(&other, base) || other.meaning.path != base.meaning.path && !rt.reconcile(first, base, &other) {
+			switch isPath := other.meaning.path != base.meaning.path; {
+			case !rt.keepsOut(&other, base) && (!isPath || rt.reconcile(first, base, &other)):
+			case isPath && rt.isLikeAnyOtherSpelling(&other, base):
+				other.Decision = Decision{Outcome: Exception} // nothing follows from it
+			default:
 				rt.refuse(open.refusal)
 			}
 			all = append(all, &other)
@@ -110,6 +114,7 @@ func (rt *runtime) examine(first *verdict) (others []*verdict) {
 func (rt *runtime) endIfUndecided(other *verdict, otherwise refusal) {
 	if rt.wanted != nil && !rt.state.Awaited.MayAskForDoubt(rt.wanted, other.seen.answers) {
 		rt.wanted = nil
+		otherwise.cause = "the request has a second meaning, for which the script would repeat a POST, or send too many subrequests"
 		rt.refuse(otherwise)
 	}
 	if rt.wanted != nil || rt.refusal != nil {
@@ -132,11 +137,19 @@ func (rt *runtime) keepsOut(other, base *verdict) bool {
 	case !admits(&other.Decision):
 		return true
 	case r == nil:
-		return other.Outcome == NoRoute && base.Outcome != NoRoute
+		return other.Outcome == NoRoute && base.Outcome != NoRoute || rt.diverts(other, base)
 	case base.Respond != nil && base.Respond.Status == r.Status, r.Status == http.StatusMovedPermanently, r.Status == http.StatusPermanentRedirect:
 		return false
 	}
 	return other.seen.looked() && (other.meaning.path == "" || !other.Respond.RedirectsTo(rt.sentPath()))
+}
+
+// diverts reports whether other goes elsewhere than base after a look for a credential, as to a login page. The last
+// value of a parameter is left to choose its own cluster.
+func (rt *runtime) diverts(other, base *verdict) bool {
+	s, hasLooked := rt.script, other.seen.lookedForKey || other.seen.addressChecks > base.seen.addressChecks
+	return hasLooked && other.meaning.lastValues == base.meaning.lastValues &&
+		(!slices.Equal(other.clusters(), base.clusters()) || s.constants(other.Path) != s.constants(base.Path))
 }
 
 // refuse ends the run.

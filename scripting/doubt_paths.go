@@ -88,16 +88,11 @@ func appendForwarded(paths []string, d *Decision, sent string) []string {
 // toward the limits of that reading, so those of first may change.
 func (rt *runtime) reconcile(first, base, other *verdict) bool {
 	s := rt.script
-	sameClusters := slices.Equal(other.clusters(), base.clusters())
 	if other.meaning.reading == normalized {
 		if others, _ := pathprefix.OtherReadings(rt.sentPath(), true); base == first && other.meaning.path == others[0] {
 			first.Limit = withKeysOf(first.Limit, other.Limit)
 		}
-		return forwards(&other.Decision) && sameClusters && s.treatmentOf(&other.Decision) == s.treatmentOf(&base.Decision)
-	}
-	mayBeLogin := other.seen.lookedForKey || other.seen.addressChecks > base.seen.addressChecks
-	if mayBeLogin && forwards(&other.Decision) && (!sameClusters || s.constants(other.Path) != s.constants(base.Path)) {
-		return false
+		return forwards(&other.Decision) && slices.Equal(other.clusters(), base.clusters()) && s.treatmentOf(&other.Decision) == s.treatmentOf(&base.Decision)
 	}
 	if !includesRates(first.Limit, other.Limit) && !includesRates(other.Limit, first.Limit) {
 		return false
@@ -106,6 +101,22 @@ func (rt *runtime) reconcile(first, base, other *verdict) bool {
 		first.Limit, first.Rule = other.Limit, other.Rule // the rule names the buckets
 	}
 	return true
+}
+
+// isLikeAnyOtherSpelling reports whether the script's spelling of a path gets what odd ones do. The script then has no
+// rule against that spelling, but one for the client's, as in a list of the only paths that it serves.
+func (rt *runtime) isLikeAnyOtherSpelling(other, base *verdict) bool {
+	m := other.meaning
+	paths := pathprefix.OddSpellings(cmp.Or(base.meaning.path, rt.sentPath()), m.path)
+	return paths != nil && !slices.ContainsFunc(paths, func(path string) bool {
+		m.path = path
+		odd := rt.imagine(m)
+		if odd.Respond != nil && other.Respond != nil {
+			return odd.Respond.Status != other.Respond.Status
+		}
+		return !forwards(&odd.Decision) || !forwards(&other.Decision) ||
+			!slices.Equal(odd.clusters(), other.clusters()) || slices.Equal(odd.clusters(), base.clusters())
+	})
 }
 
 // includesRates reports whether a list of limits has each rate of another.

@@ -154,6 +154,26 @@ func TestAPathIsAlsoDecidedAsTheScriptSpellsIt(t *testing.T) {
 	}
 }
 
+func TestTheScriptsSpellingIsFoundInAnyKindOfComparison(t *testing.T) {
+	for _, test := range []string{
+		"new URL(req.url).pathname.startsWith('/admin')", `/^\/(ops|admin)(\/|$)/.test(req.path)`, "req.path.startsWith(`/admin`)",
+		"Object.keys({ '/admin': 1 }).some((p) => req.path.startsWith(p))", "req.path.split('/')[1] === 'admin'",
+		"req.path.match('^/admin/')", "req.url.includes('/admin/')",
+	} {
+		expectPaths(t, "return "+test+" ? "+forbidden+" : 'one'", "/ADMIN/x /aDmin/x /Admin;a/x", "/Docs/x")
+	}
+}
+
+func TestAListOfTheOnlyPathsThatAreServedKeepsItsSpelling(t *testing.T) {
+	const notFound = "{ respond: { status: 404 } }"
+	expectPaths(t, "if (req.path === '/About') return { respond: { status: 301 } }; return req.path.startsWith('/about') ? 'one' : "+notFound, "", "/about/team")
+	expectPaths(t, "return req.path.startsWith('/One/') ? 'one' : null", "", "/One/1")
+	expectPaths(t, "return req.path.startsWith('/One/') || req.cookies.s ? 'one' : 'two'", "", "/One/1")
+	expectPaths(t, "return req.path.startsWith('/app/') && !req.path.startsWith('/app/admin') ? 'one' : "+notFound, "/app/Admin /app/aDmin", "/app/One")
+	expectPaths(t, "return req.path.startsWith('/api') && !req.path.startsWith('/apikeys') ? 'one' : "+notFound, "/apiKeys /apikeyS", "/apiDocs")
+	expectPaths(t, "return ['/admin', '/Admin'].some((p) => req.path.startsWith(p)) ? "+forbidden+" : 'one'", "/ADMIN /aDmin", "")
+}
+
 func TestAnotherSpellingCountsTowardTheLimitOfThePath(t *testing.T) {
 	s := load(t, route(`if (req.path.startsWith('/login')) return { cluster: 'one', rule: 'login', limit: { rate: '1/min', key: req.path } };
 		return req.query.has('all') ? { cluster: 'two', limit: { rate: '9/s' } } : 'two'`), guarding)

@@ -54,6 +54,8 @@ func TestAGuardAlsoDecidesTheOtherMeaningOfAValue(t *testing.T) {
 		{fmt.Sprintf(inTable, "Object.fromEntries(new URL(req.url).searchParams).key"), get("/?key=valueOf"), refused},
 		{fmt.Sprintf(inTable, "req.query.get('key')"), get("/?key=k1"), "one"},
 		{"return { respond: { status: ({})[req.query.get('key')] ? 204 : 401 } }", get("/?key=toString"), refused},
+		{"return ({})[req.cookies.s] ? 'one' : 'two'", get("/").with("Cookie", "s=constructor"), refused},
+		{"return { cluster: { one: 1, two: 0 }, hashKey: req.cookies.s }", get("/").with("Cookie", "s=constructor"), "one"},
 		{`return /^\w+$/.test(req.query.get('q')) ? { cluster: 'one', hashKey: req.query.get('q') } : ` + forbidden, get("/?q=constructor"), "one"},
 		{signed, get("/?f=toString"), "one"},
 	} {
@@ -81,6 +83,7 @@ func TestAGuardDoesNotPassBecauseItsServerHasFailed(t *testing.T) {
 	const check = "if (status === 401 || status === 403) return " + forbidden + "; return 'one'"
 	for body, want := range map[string]string{
 		ask + check: refused,
+		ask + "return status === 401 ? 'three' : 'one'":                                                                refused,
 		ask + "return status === 403 ? " + forbidden + " : 'one'":                                                      refused,
 		ask + "return status === 401 ? { respond: { status: 302, headers: { Location: '/login' } } } : 'one'":          refused,
 		ask + "return { respond: { status: status === 401 ? 401 : 200 } }":                                             refused,

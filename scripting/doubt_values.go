@@ -15,7 +15,7 @@ func valueDoubts(base *verdict) (doubts []doubt) {
 	}
 	if m := base.meaning; base.seen.inherited {
 		m.unknownKey = true
-		doubts = append(doubts, doubt{m, refusal{RuleAmbiguousValue, "a value passes only as a word such as constructor, which every JavaScript object has as a key",
+		doubts = append(doubts, doubt{m, refusal{RuleAmbiguousValue, "a value passes only because every JavaScript object has a key of that name",
 			"if that is the name of a real entry, rename it"}})
 	}
 	return doubts

@@ -12,7 +12,7 @@ import (
 // credentials is what one decision has read about who is calling.
 type credentials struct {
 	lookedForKey  bool // or for a cookie, a token or a certificate, or a subrequest has refused the client
-	addressChecks int  // calls of req.ipIn
+	addressChecks int  // by req.ipIn, or by comparing req.ip
 
 	found    bool // something that a stranger lacks
 	personal bool // a valid token, a certificate or Authorization, which need no second decision
@@ -28,12 +28,23 @@ func (rt *runtime) lookFor(isThere, isPersonal bool) bool {
 	return isThere
 }
 
-// lookAtAddress notes a call of req.ipIn, and returns its result.
+// lookAtAddress notes a check of the client's address, and returns its result.
 func (rt *runtime) lookAtAddress(isInside bool) bool {
 	isInside = isInside && !rt.again.meaning.stranger
 	rt.seen.addressChecks++
 	rt.seen.found = rt.seen.found || isInside
 	return isInside
+}
+
+// StrangerIP is an address for documentation (RFC 5737). Many guards trust 127.0.0.1, which tests have.
+const StrangerIP = "203.0.113.1"
+
+// address returns req.ip. It is no credential for a script that only uses it as a key, or passes it on.
+func (rt *runtime) address(ip string) string {
+	if rt.script.found.ComparesIP && !rt.lookAtAddress(true) {
+		return StrangerIP
+	}
+	return ip
 }
 
 // lookUp notes that the script reads a header, a cookie or a parameter, and reports whether it gets the value. A
@@ -67,7 +78,9 @@ func (rt *runtime) isCredential(kind input.Lookup, name string) bool {
 const longestCredentialName = 64 // that is remembered
 
 func suggestsKey(name string) bool {
-	return secret.MayHold(name) || strings.HasSuffix(secret.Fold(name), "key")
+	folded := secret.Fold(name)
+	return secret.MayHold(name) || slices.ContainsFunc([]string{"key", "user", "uid", "login", "email", "identity", "cert", "role", "groups"},
+		func(ending string) bool { return strings.HasSuffix(folded, ending) })
 }
 
 // isPreference reports whether a cookie holds a setting that any visitor can choose.

@@ -11,8 +11,6 @@ import (
 )
 
 const (
-	// strangerIP is an address for documentation (RFC 5737). Many guards trust 127.0.0.1, which tests have.
-	strangerIP = "203.0.113.1"
 	// unknownPath stands for the paths that the script has no rule for.
 	unknownPath = "/no-such-page"
 	// MaxVisited limits the prefixes that a stranger visits, since script.data may hold thousands.
@@ -36,12 +34,13 @@ type Visit struct {
 
 // Visit requests one path.
 func (s Stranger) Visit(at scripting.Prefix) (Visit, error) {
-	request, err := NewRequest(RequestSpec{Line: "GET https://localhost" + EscapePath(at.Path), IP: strangerIP, Listener: s.Listener})
+	request, err := NewRequest(RequestSpec{Line: "GET https://localhost" + EscapePath(at.Path), IP: scripting.StrangerIP, Listener: s.Listener})
 	if err != nil {
 		return Visit{}, err
 	}
 	asked := false
-	o := s.Trial.Observe(request, scripting.CallOptions{Answer: func(scripting.Question) string {
+	// As a record, the request does not reach the verifier of tokens, which would count it.
+	o := s.Trial.Observe(request, scripting.CallOptions{Recorded: true, Answer: func(scripting.Question) string {
 		asked = true
 		return scripting.NewAnswer(http.StatusUnauthorized, nil, nil)
 	}})

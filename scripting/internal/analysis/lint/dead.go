@@ -17,6 +17,7 @@ type literalTest struct {
 
 // noteTest notes a test that has a value unless the subject matches one of some values.
 func (f *openCheckFinder) noteTest(test ast.Expression, value bool, subject ast.Expression, with []flow.Value) {
+	f.comparesIP = f.comparesIP || f.flow.Is(subject, flow.IP)
 	if len(with) > 0 && (f.flow.Is(subject, flow.Host, flow.IP, flow.Path, flow.LowerPath, flow.CleanPath, flow.CleanPathPart) || f.isAuthority(subject)) {
 		f.tests = append(f.tests, literalTest{test, value, with})
 	}
@@ -30,7 +31,7 @@ func (f *openCheckFinder) reportDead(dead map[ast.Node]string) {
 		}
 		first := t.literals[0].Node
 		if literal, ok := first.(ast.Expression); ok {
-			f.report(first, effect{test: t.test, value: t.value, subject: literal}, dead[first])
+			f.report(first, effect{test: t.test, value: t.value, subject: literal, neverMatches: true}, dead[first])
 		}
 	}
 	for literal, reason := range dead { // the caller sorts the warnings

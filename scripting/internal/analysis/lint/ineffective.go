@@ -16,6 +16,8 @@ type effect struct {
 	// test always counts as value, because the script is mistaken about subject.
 	test, subject ast.Expression
 	value         bool
+	// neverMatches is set if subject is a literal that no request has.
+	neverMatches bool
 	// discards is a statement that makes a refusal and drops it.
 	discards ast.Statement
 }
@@ -135,14 +137,20 @@ func (p *prover) judge(choice *ast.IfStatement) {
 	if srcfile.AlwaysReturns(taken) && !srcfile.AlwaysReturns(skipped[0]) {
 		skipped = append(skipped, p.following[choice]...)
 	}
-	refuses, otherBranches := false, p.branches-1
+	refuses, onlyMoves, otherBranches := false, true, p.branches-1
 	srcfile.Walk(skipped, func(node any) bool {
 		if p.isBranch(node) {
 			otherBranches--
 		}
-		refuses = refuses || p.returnsRefusal(node)
+		if p.returnsRefusal(node) {
+			refuses, onlyMoves = true, onlyMoves && movesPage(p.flow, node.(*ast.ReturnStatement).Argument)
+		}
 		return true
 	})
+	if test, ok := choice.Test.(*ast.BinaryExpression); mistake.effect.neverMatches && onlyMoves && otherBranches == p.branches-1 &&
+		(!ok || test.Operator != token.LOGICAL_AND) {
+		return // a rule without a further condition checks nobody
+	}
 	mayBeRedundant := otherBranches > 0 && p.isReadAgain(mistake.effect.subject, 0)
 	if refuses && !mayBeRedundant && !p.alwaysRefuses(slices.Insert(p.after(choice), 0, taken)) {
 		mistake.Ineffective = true

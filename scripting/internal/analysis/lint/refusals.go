@@ -46,6 +46,12 @@ func areRefusals(statuses []flow.Value) (found bool) {
 	return found
 }
 
+// movesPage reports whether an expression only responds with a redirect, or with 410 Gone.
+func movesPage(graph *flow.Graph, e ast.Expression) bool {
+	statuses := statusesAt(graph, e)
+	return len(statuses) > 0 && !slices.ContainsFunc(statuses, func(v flow.Value) bool { return v.Status()/100 != 3 && v.Status() != http.StatusGone })
+}
+
 // statusesOf returns the values of respond.status in some decisions.
 func statusesOf(graph *flow.Graph, decisions []flow.Value) []flow.Value {
 	return graph.Property(graph.Property(decisions, "respond"), "status")

@@ -8,29 +8,43 @@ import (
 	"strings"
 )
 
-// Spellings are the paths that a script's code compares with that of a request. The zero value has none.
+// Spellings are the paths and the segments that a script's code has. The zero value has none.
 type Spellings struct {
 	literals []literal // sorted
 	special  bool      // one of them has a capital or an escape
 }
 
-type literal struct{ folded, text string }
+type literal struct {
+	folded, text string // each begins with a slash
+	isSegment    bool   // it matches only a whole one
+}
 
-// NewSpellings returns the spellings of texts that begin with a slash.
-func NewSpellings(texts []string) (s Spellings) {
-	for _, text := range texts {
+// NewSpellings returns the spellings of paths, which begin with a slash, and of the names of segments.
+func NewSpellings(paths, segments []string) (s Spellings) {
+	for _, path := range paths {
+		if path != "/" { // every path has it
+			s.add(path, false)
+		}
+	}
+	for _, name := range segments {
+		s.add("/"+name, true)
+	}
+	slices.SortStableFunc(s.literals, func(a, b literal) int { return cmp.Or(cmp.Compare(a.folded, b.folded), cmp.Compare(a.text, b.text)) })
+	s.literals = slices.Clip(slices.CompactFunc(s.literals, func(a, b literal) bool { return a.text == b.text }))
+	return s
+}
+
+func (s *Spellings) add(text string, isSegment bool) {
+	l := literal{text, text, isSegment}
+	if !isPlain(text) {
 		var folded []byte
 		for rest := text; rest != ""; {
 			c, size := firstFolded(rest)
 			folded, rest = append(folded, c), rest[size:]
 		}
-		if text != "/" { // every path has it
-			s.literals, s.special = append(s.literals, literal{string(folded), text}), s.special || string(folded) != text
-		}
+		l.folded, s.special = string(folded), true
 	}
-	slices.SortFunc(s.literals, func(a, b literal) int { return cmp.Or(cmp.Compare(a.folded, b.folded), cmp.Compare(a.text, b.text)) })
-	s.literals = slices.Compact(s.literals)
-	return s
+	s.literals = append(s.literals, l)
 }
 
 // firstFolded is firstByte in lower case.
@@ -63,9 +77,9 @@ func (s *Spellings) Respell(sent string) (others []string) {
 			continue
 		}
 		longest, longestEnd := "", 0
-		for text, end := range s.matches(path, start) {
-			switch {
-			case text == sent:
+		for l, end := range s.matches(path, start) {
+			switch text := l.text; {
+			case text == sent && !l.isSegment:
 				return nil
 			case text != path[start:end]:
 				add(path[:start] + text + path[end:])
@@ -96,8 +110,8 @@ func isPlain(path string) bool {
 
 // matches yields the literals that a path has at a slash, shortest first, with their ends. Except at the start of the
 // path, a literal must end with a segment.
-func (s *Spellings) matches(path string, start int) iter.Seq2[string, int] {
-	return func(yield func(string, int) bool) {
+func (s *Spellings) matches(path string, start int) iter.Seq2[*literal, int] {
+	return func(yield func(*literal, int) bool) {
 		left := s.literals
 		for end, depth := start, 0; end < len(path) && len(left) > 0; depth++ {
 			c, size := firstFolded(path[end:])
@@ -105,10 +119,29 @@ func (s *Spellings) matches(path string, start int) iter.Seq2[string, int] {
 			left = left[sort.Search(len(left), func(i int) bool { return left[i].folded[depth] >= c }):]
 			left = left[:sort.Search(len(left), func(i int) bool { return left[i].folded[depth] > c })]
 			for ; len(left) > 0 && len(left[0].folded) == depth+1; left = left[1:] {
-				if (start == 0 || c == '/' || end == len(path) || path[end] == '/') && !yield(left[0].text, end) {
+				if (start == 0 && !left[0].isSegment || c == '/' || end == len(path) || path[end] == '/') && !yield(&left[0], end) {
 					return
 				}
 			}
 		}
 	}
+}
+
+// OddSpellings returns further spellings of two paths that differ only in letter case. Each is other with the wrong
+// case in a letter next to the first difference.
+func OddSpellings(sent, other string) (odd []string) {
+	if len(sent) != len(other) || !strings.EqualFold(sent, other) || sent == other {
+		return nil
+	}
+	at := 0
+	for sent[at] == other[at] {
+		at++
+	}
+	const lowerCase = 'a' - 'A'
+	for _, i := range [...]int{at - 1, at + 1} {
+		if i >= 0 && i < len(other) && 'a' <= other[i]|lowerCase && other[i]|lowerCase <= 'z' {
+			odd = append(odd, other[:i]+string(rune(other[i]^lowerCase))+other[i+1:])
+		}
+	}
+	return odd
 }
