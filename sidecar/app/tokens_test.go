@@ -172,7 +172,7 @@ func TestUnknownKeysCostOneLookup(t *testing.T) {
 		clients.Go(func() {
 			request, _ := http.NewRequest(http.MethodGet, "http://"+s.addr+"/", http.NoBody)
 			request.Header.Set("Authorization", stranger)
-			if a, err := s.do(request); err == nil && a.status == 401 {
+			if a, err := s.do(request); err == nil && a.status == http.StatusServiceUnavailable {
 				refused.Add(1)
 			}
 		})
