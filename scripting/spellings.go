@@ -11,14 +11,17 @@ import (
 	"outrider/scripting/internal/engine/srcfile"
 )
 
-var (
-	// pathText matches a string that may be a path, or a pattern for one.
-	pathText = regexp.MustCompile(`^\^?/\S{0,200}$`)
-	// nameText matches a string that may be compared with one segment. With capitals it is more likely a method or a header.
-	nameText = regexp.MustCompile(`^[a-z][a-z\d_.-]{1,40}$`)
-	// nameInPattern matches an escape, a class or a word of a regular expression.
-	nameInPattern = regexp.MustCompile(`\\.|\[[^]]*\]|[A-Za-z][\w-]+`)
-)
+// nameInPattern matches an escape, a class or a word of a regular expression.
+var nameInPattern = regexp.MustCompile(`\\.|\[[^]]*\]|[A-Za-z][\w-]+`)
+
+// longestSpelling leaves out texts such as pages and keys.
+const longestSpelling = 200
+
+// mayBeSegment reports whether a string may be compared with one segment of a path. With capitals it is more likely a
+// method or a header.
+func mayBeSegment(text string) bool {
+	return text != "" && 'a' <= text[0] && text[0] <= 'z' && strings.Trim(text, "abcdefghijklmnopqrstuvwxyz0123456789_.-") == ""
+}
 
 // spellingsIn returns all that code may compare a path with, in whatever way. A text that serves another purpose costs
 // only a decision. compared are the paths that the analysis has found, such as those in regular expressions.
@@ -33,9 +36,10 @@ func spellingsIn(body []ast.Statement, compared []string) pathprefix.Spellings {
 	}
 	addText := func(text string) {
 		switch {
-		case nameText.MatchString(text):
+		case len(text) > longestSpelling:
+		case mayBeSegment(text):
 			names = append(names, text)
-		case !pathText.MatchString(text):
+		case !strings.HasPrefix(text, "/") && !strings.HasPrefix(text, "^/"):
 		case text[0] == '^' || strings.Contains(text, "|"):
 			addPattern(text)
 		default:

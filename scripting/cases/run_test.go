@@ -108,11 +108,11 @@ func TestStateInGlobalVariablesFailsTheCase(t *testing.T) {
 let last;
 function route(req) {
   const before = last;
-  last = req.headers.get('x-user');
+  last = req.headers.get('x-name');
   return { cluster: 'one', rule: String(before) };
 }`), `
-- { request: GET /, headers: { X-User: ann }, expect: { cluster: one } }
-- { request: GET /, headers: { X-User: bob }, expect: { cluster: one } }
+- { request: GET /, headers: { X-Name: ann }, expect: { cluster: one } }
+- { request: GET /, headers: { X-Name: bob }, expect: { cluster: one } }
 `)
 	if report.Failed() != 1 {
 		t.Fatal(text(t, report))

@@ -4,6 +4,7 @@ package app_test
 
 import (
 	"fmt"
+	"io"
 	"syscall"
 	"testing"
 )
@@ -16,12 +17,17 @@ func TestLocalErrorsDoNotCountAgainstBackends(t *testing.T) {
 	s.awaitReady()
 	client := dial(t, s)
 	eventually(t, "the client is let in", func() bool { return s.Status().Clients == 1 })
+	const request = "GET / HTTP/1.1\r\nHost: test\r\n\r\n"
 	withoutDescriptors(t, func() {
-		if a := client.get("/"); a.status != 502 {
-			t.Errorf("got %+v", a)
+		if _, err := io.WriteString(client.conn, request); err != nil {
+			t.Fatal(err)
 		}
+		s.log.await(t, "requests wait, because the sidecar has too many open files")
 		s.log.await(t, "a health check could not run")
 	})
+	if a := client.read(request); a.body != "one-a" {
+		t.Errorf("the request that has waited got %+v", a)
+	}
 	if known := statusOf(s, one[0]); known.State != "up" || known.Reason != "" {
 		t.Errorf("the backend is %+v", known)
 	}

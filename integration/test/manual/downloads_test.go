@@ -47,7 +47,7 @@ func TestTheExampleForDownloadsServesOnlyWhatTheAppNames(t *testing.T) {
 	for _, spelling := range []string{file, "/protected/für ann.pdf"} {
 		want(link(spelling), ann, 200, headers{
 			"Content-Length": "5", "Content-Type": "application/pdf", "Content-Disposition": disposition, "X-Accel-Redirect": "",
-			"Set-Cookie": "method=GET", "Content-Security-Policy": "sandbox", "Cache-Control": "private, no-cache",
+			"Set-Cookie": "method=GET", "Content-Security-Policy": "sandbox", "Cache-Control": "no-cache, private",
 		})
 	}
 	want(link(file), headers{"Cookie": "user=ann", "Range": "bytes=3-"}, 206, headers{"Content-Length": "2"})

@@ -33,11 +33,9 @@ func profiles() map[string]profile {
 	var (
 		user      = []string{"X-User"}
 		withToken = cases.RequestSpec{Line: "GET /admin", Tokens: map[string]string{"user": `{"sub":"ann","admin":true}`}}
-		byPeer    = map[rule]string{onlyProtectedIsPrivate: "no cache stands between two sidecars"}
 		forModels = map[rule]string{postIsSentOnce: "a model that answers twice costs money, but changes nothing"}
 		webhook   = profile{
 			admitted: withHeader("POST /webhooks/github", "X-Hub-Signature-256", "sha256="+hex.EncodeToString(sign(""))),
-			exempt:   map[rule]string{onlyProtectedIsPrivate: "the sender of a webhook signs only POSTs, which no cache stores"},
 		}
 	)
 	return map[string]profile{
@@ -51,9 +49,9 @@ func profiles() map[string]profile {
 			admitted: withHeader("GET /", "Cookie", "session=ann"), consent: reply{status: http.StatusAccepted},
 		},
 		"docs/guides/routing.md: Try another cluster after a response": {exempt: forModels},
-		"docs/guides/services.md: Who calls":                           {admitted: cases.RequestSpec{Line: "GET /refunds", Peer: "shop"}, exempt: byPeer},
+		"docs/guides/services.md: Who calls":                           {admitted: cases.RequestSpec{Line: "GET /refunds", Peer: "shop"}},
 
-		"integration/deploy/kubernetes-services/stock/route.js": {admitted: cases.RequestSpec{Line: "GET /", Peer: "orders"}, exempt: byPeer},
+		"integration/deploy/kubernetes-services/stock/route.js": {admitted: cases.RequestSpec{Line: "GET /", Peer: "orders"}},
 
 		"scripts/examples/agent.ts": {
 			admitted: cases.RequestSpec{Line: "GET /", Host: "api.tickets.example", Listener: "outbound"}, identity: []string{"Authorization"},
