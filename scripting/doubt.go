@@ -37,7 +37,7 @@ type meaning struct {
 	stranger bool // the request has no credentials
 }
 
-// decisionReads is what one decision of a guard has read.
+// decisionReads holds what one decision of a guard has read.
 type decisionReads struct {
 	doubtfulPath bool
 	usedPathIn   bool

@@ -9,7 +9,7 @@ import (
 	"outrider/scripting/support/secret"
 )
 
-// credentials is what one decision has read about who is calling.
+// credentials holds what one decision has read about who is calling.
 type credentials struct {
 	lookedForKey  bool // or for a cookie, a token or a certificate, or a subrequest has refused the client
 	addressChecks int  // by req.ipIn, or by comparing req.ip

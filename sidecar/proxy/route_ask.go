@@ -21,7 +21,7 @@ type Question struct {
 	Target string      // Target holds the path and the query.
 	Header [][2]string // Header may contain a Host.
 	Body   string      // Body is sent with its length, which Header must not state.
-	// Reading is what some backend takes the request's path for, if the question is about that.
+	// Reading is the other reading of the request's path that the question is about; "" if there is none.
 	Reading string
 }
 
