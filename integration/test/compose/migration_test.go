@@ -91,7 +91,7 @@ func (m *migration) attach() {
 	m.run(m.block(section, "sh", 0))
 	m.files = append(m.files, "compose.override.yaml")
 	_, clusters, _ := strings.Cut(m.block(section, "yaml", 0), "\nclusters:")
-	m.write(config, withScriptTimeout(m.read(config))+"clusters:"+clusters)
+	m.write(config, m.read(config)+"clusters:"+clusters)
 }
 
 // startLoad sends GETs and POSTs for each client, once both get responses.
@@ -150,7 +150,7 @@ func (m *migration) mirror() {
 func (m *migration) becomeGateway() (began time.Time) {
 	m.t.Helper()
 	const section = "Keep Outrider as the gateway"
-	m.write("gateway/outrider.yaml", withScriptTimeout(m.block(section, "yaml", 0)))
+	m.write("gateway/outrider.yaml", m.block(section, "yaml", 0))
 	_, gateway, _ := strings.Cut(m.block(section, "yaml", 1), "services:\n")
 	shop := regexp.MustCompile(`(?m)^  shop:\n(    .*\n)+`)
 	m.write("compose.yaml", shop.ReplaceAllLiteralString(m.read("compose.yaml"), withoutHostDNS(gateway)))
