@@ -6,6 +6,7 @@ import (
 
 	"outrider/scripting/internal/call/decision"
 	"outrider/scripting/internal/call/input"
+	"outrider/scripting/internal/call/pathprefix"
 )
 
 // An input is doubtful if it may not mean what a guard takes it for. If the guard has read one and lets the request
@@ -76,7 +77,7 @@ type refusal struct {
 }
 
 // maxMeanings limits the decisions for one request.
-const maxMeanings = 24
+const maxMeanings = pathprefix.MaxRespelled
 
 // examine decides the other meanings of a request, and those that they lead to. It returns their verdicts, or ends the
 // run if it refuses the request or needs a further input. It may add limits to first.

@@ -41,7 +41,7 @@ func pathRefusal(reason string) refusal {
 
 // pathDoubts returns the other readings of the path of a verdict. It ends the run for one that can lead anywhere.
 func (rt *runtime) pathDoubts(base *verdict) (doubts []doubt) {
-	if !base.seen.doubtfulPath || base.meaning.reading == respelled || !forwards(&base.Decision) {
+	if !base.seen.doubtfulPath || base.meaning.reading == respelled || !forwards(&base.Decision) || rt.repeatedView() == nil {
 		return nil
 	}
 	sent, isChecked := rt.sentPath(), !rt.script.options.PassAmbiguous

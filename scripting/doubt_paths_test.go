@@ -164,6 +164,10 @@ func TestTheScriptsSpellingIsFoundInAnyKindOfComparison(t *testing.T) {
 	}
 }
 
+func TestAPathWithTooManySpellingsIsRefused(t *testing.T) {
+	expectPaths(t, "return req.path.startsWith('/a/') ? 'two' : 'one'", strings.Repeat("/A", 4000)+"/", strings.Repeat("/A", 20)+"/")
+}
+
 func TestAListOfTheOnlyPathsThatAreServedKeepsItsSpelling(t *testing.T) {
 	const notFound = "{ respond: { status: 404 } }"
 	expectPaths(t, "if (req.path === '/About') return { respond: { status: 301 } }; return req.path.startsWith('/about') ? 'one' : "+notFound, "", "/about/team")

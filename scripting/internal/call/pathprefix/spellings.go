@@ -55,6 +55,9 @@ func firstFolded(path string) (c byte, size int) {
 	return c, size
 }
 
+// MaxRespelled is the number of results after which [Spellings.Respell] stops. The caller has to refuse such a path.
+const MaxRespelled = 24
+
 // Respell returns a path as the script would spell it, if a part of it differs from a literal only by letter case,
 // escapes or parameters. There is one result for each such part, and one for all of them. A path that is itself a
 // literal has none.
@@ -75,6 +78,9 @@ func (s *Spellings) Respell(sent string) (others []string) {
 	for start := range len(path) {
 		if path[start] != '/' {
 			continue
+		}
+		if len(others) >= MaxRespelled {
+			return others
 		}
 		longest, longestEnd := "", 0
 		for l, end := range s.matches(path, start) {
