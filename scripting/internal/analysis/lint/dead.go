@@ -30,9 +30,7 @@ func (f *openCheckFinder) reportDead(dead map[ast.Node]string) {
 			continue
 		}
 		first := t.literals[0].Node
-		if literal, ok := first.(ast.Expression); ok {
-			f.report(first, effect{test: t.test, value: t.value, subject: literal, neverMatches: true}, dead[first])
-		}
+		f.report(first, effect{test: t.test, value: t.value, subject: first, neverMatches: true}, dead[first])
 	}
 	for literal, reason := range dead { // the caller sorts the warnings
 		f.report(literal, effect{}, reason)
