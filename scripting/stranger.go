@@ -90,12 +90,12 @@ func isPreference(cookie string) bool {
 		slices.ContainsFunc([]string{"lang", "locale", "consent", "theme", "currency"}, func(word string) bool { return strings.Contains(name, word) })
 }
 
-// outboundListener gets the app's own calls, whose responses pass no cache on their way to the app.
-const outboundListener = "outbound"
+// OutboundListener gets the app's own calls, whose responses pass no cache on their way to the app.
+const OutboundListener = "outbound"
 
 // keepFromStrangers makes the response private if a stranger would not get it, for some meaning of the request.
 func (rt *runtime) keepFromStrangers(d *Decision, first *verdict, others []*verdict) {
-	if v := rt.repeatedView(); d.Privacy != decision.AsItIs || v == nil || v.current().Listener() == outboundListener {
+	if v := rt.repeatedView(); d.Privacy != decision.AsItIs || v == nil || v.current().Listener() == OutboundListener {
 		return
 	}
 	d.Privacy, rt.decided = decision.Private, rt.ticket.live() // it stays so if the stranger's decision is interrupted

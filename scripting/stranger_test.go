@@ -58,7 +58,7 @@ func TestWhatAStrangerWouldNotGetIsPrivate(t *testing.T) {
 
 func TestOnlyAGuardDecidesForAStrangerAndNotForTheAppsOwnCalls(t *testing.T) {
 	code, own := route("return req.headers.has('x-api-key') ? 'one' : 'two'"), member("/")
-	own.listener = outboundListener
+	own.listener = OutboundListener
 	for _, d := range []Decision{load(t, code).Route(member("/")), load(t, code, guarding).Route(own)} {
 		if d.Cluster != "one" || d.Privacy != decision.AsItIs {
 			t.Errorf("got %s", wholeOf(d))

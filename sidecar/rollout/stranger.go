@@ -12,7 +12,9 @@ import (
 
 // carriesOwnCalls reports whether a listener is one of those on which the app calls others, by the names that the
 // configuration and `outrider init` give them. No stranger gets there.
-func carriesOwnCalls(listener string) bool { return listener == "out" || listener == "outbound" }
+func carriesOwnCalls(listener string) bool {
+	return listener == "out" || listener == scripting.OutboundListener
+}
 
 // entrances returns the names of the listeners on which a stranger reaches the script.
 func (c *Configuration) entrances() []string {
